@@ -23,14 +23,14 @@ import {
   serverUuid,
 } from '../sql/index.ts';
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
-import { type Manifest, makeMark, requireMark } from './layout.ts';
+import { createMarker, type Manifest, requireMarker } from './layout.ts';
 import { LogShipper } from './log-shipper.ts';
 import { openTarget, refuseForeignEndpoint } from './open-target.ts';
 import { restoreObjects } from './partial/restore-objects.ts';
 import type { ScratchOptions } from './partial/scratch-server.ts';
-import { adoptGtids, copyFor, logAfter, replayLog } from './replay.ts';
-import type { RestorePlace } from './restore.ts';
-import { requireEmpty, restoreCopy } from './restore.ts';
+import { adoptGtids, chooseBackup, logAfter, replayLog } from './replay.ts';
+import type { RestoreDestination } from './restore.ts';
+import { requireEmpty, restoreSnapshot } from './restore.ts';
 import { wallTimeReached } from './shipped-log.ts';
 import { type GcHold, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
@@ -66,7 +66,7 @@ function progressOf(options: BackupOptions | RestoreOptions, record: Writable<Ba
 }
 
 /** Converts PD and transaction errors to BackupError, because they are expected failures and not bugs. */
-function explained(error: unknown): unknown {
+function toBackupError(error: unknown): unknown {
   const isExpected = error instanceof PdError || error instanceof TransactionError;
   return isExpected ? new BackupError(`a request to the cluster failed: ${error.message}`) : error;
 }
@@ -104,9 +104,9 @@ export class BackupService implements Backups {
   }
 
   backUp(options: BackupOptions): Promise<BackupRecord> {
-    return this.#work('backup', options, async (target, record) => {
+    return this.#runJob('backup', options, async (target, record) => {
       const { env, storage } = this.#options;
-      await makeMark(target, env.random);
+      await createMarker(target, env.random);
       const lock = await target.lock();
       try {
         const source = {
@@ -134,7 +134,7 @@ export class BackupService implements Backups {
   restoreObjects(options: ObjectRestoreOptions): Promise<BackupRecord> {
     return this.#exclusiveRestore(options, async (target, record) => {
       const { until, objects } = options;
-      const manifest = await copyFor(target, options, objects);
+      const manifest = await chooseBackup(target, options, objects);
       const log = until && (await logAfter(target, manifest, until));
       const warnings = this.#warningsOf(target, options);
       await restoreObjects(this.#place, {
@@ -153,12 +153,12 @@ export class BackupService implements Backups {
     });
   }
 
-  get #place(): RestorePlace {
+  get #place(): RestoreDestination {
     return { ...this.#options, ...this.#options.env, sql: this.#sql as SqlLayer };
   }
 
   #exclusiveRestore(options: RestoreOptions, restore: Work): Promise<BackupRecord> {
-    return this.#work('restore', options, async (target, record) => {
+    return this.#runJob('restore', options, async (target, record) => {
       const session = (this.#sql as SqlLayer).sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT);
       try {
         // The lock is cluster-wide, because a concurrent restore on another gateway would delete the rows that this one
@@ -166,7 +166,7 @@ export class BackupService implements Backups {
         const [row] = await resultOf(session, `SELECT GET_LOCK('${RESTORE_LOCK.name}', 0) AS isOurs`);
         if (Number(row?.['isOurs']) !== 1)
           throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
-        await requireMark(target);
+        await requireMarker(target);
         return await restore(target, record);
       } finally {
         await session.close();
@@ -178,13 +178,13 @@ export class BackupService implements Backups {
     const place = this.#place;
     const { sql } = place;
     const { until } = options;
-    const manifest = await copyFor(target, options, undefined);
+    const manifest = await chooseBackup(target, options, undefined);
     const log = until && (await logAfter(target, manifest, until));
     await requireEmpty(place);
     // The new cluster does not inherit timestamps that a clock jump had put ahead.
     const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);
     await this.#raiseTimestamps(Math.max(copiedMs, log === undefined ? 0 : wallTimeReached(log.to)) + 1);
-    await restoreCopy(place, target, manifest, progressOf(options, record));
+    await restoreSnapshot(place, target, manifest, progressOf(options, record));
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log !== undefined) {
@@ -226,7 +226,7 @@ export class BackupService implements Backups {
     }
   }
 
-  async #work(
+  async #runJob(
     kind: BackupRecord['kind'],
     { target: url, keyFile, connectionId }: BackupOptions | RestoreOptions,
     work: Work,
@@ -257,7 +257,7 @@ export class BackupService implements Backups {
       const { ts, bytes } = await work(target, record);
       return Object.assign(record, { state: 'Completed', progress: 1, ts: BigInt(ts), bytes });
     } catch (error) {
-      const failure = explained(error);
+      const failure = toBackupError(error);
       Object.assign(record, { state: 'Failed', message: messageOf(failure) });
       throw failure;
     } finally {

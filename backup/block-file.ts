@@ -44,21 +44,21 @@ export interface BlockWriterOptions {
  * Computes the CRC32 and SHA-256 of a block as it fills. Hashing a whole block at once would block the event loop for a
  * millisecond.
  */
-class BlockSums {
+class BlockChecksums {
   checksum: number;
   readonly #hash = createHash('sha256');
-  #taken = HEADER_BYTES;
+  #hashedBytes = HEADER_BYTES;
 
   constructor(kind: number) {
     this.checksum = crc32(Buffer.of(kind));
   }
 
   takeUpTo(block: Buffer, end: number): void {
-    if (end === this.#taken) return;
-    const bytes = block.subarray(this.#taken, end);
+    if (end === this.#hashedBytes) return;
+    const bytes = block.subarray(this.#hashedBytes, end);
     this.checksum = crc32(bytes, this.checksum);
     this.#hash.update(bytes);
-    this.#taken = end;
+    this.#hashedBytes = end;
   }
 
   digest(): string {
@@ -73,8 +73,8 @@ export class BlockWriter {
   readonly #blocks: IndexedBlock[] = [];
   #block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   #view = viewOf(this.#block);
-  #used = HEADER_BYTES;
-  #sums = new BlockSums(KIND.pairs);
+  #usedBytes = HEADER_BYTES;
+  #sums = new BlockChecksums(KIND.pairs);
   #bytes = 0;
   #pairs = 0;
   #added = 0;
@@ -96,12 +96,12 @@ export class BlockWriter {
   async addPacked(rows: PackedRows): Promise<void> {
     const base = this.#base;
     for (let from = 0; from < rows.count; ) {
-      if (base !== undefined && passesCutAt(rows, from, base)) await this.#flush(KIND.pairs);
+      if (base !== undefined && crossesBoundaryAt(rows, from, base)) await this.#flush(KIND.pairs);
       const to = base?.cut === undefined ? rows.count : firstAtOrAfter(rows, from, base.cut.bytes);
       await this.#addRows(rows, from, to);
       from = to;
     }
-    this.#sums.takeUpTo(this.#block, this.#used);
+    this.#sums.takeUpTo(this.#block, this.#usedBytes);
   }
 
   async #addRows({ bytes, places }: PackedRows, from: number, to: number): Promise<void> {
@@ -112,7 +112,7 @@ export class BlockWriter {
       const value = places[row + 2]!;
       const valueEnd = places[row + 3]!;
       const length = keyEnd - key + valueEnd - value;
-      if (this.#used + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
+      if (this.#usedBytes + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
       const at = this.#beginPair(keyEnd - key, valueEnd - value);
       copyBytes(view, key, this.#view, at, keyEnd - key);
       copyBytes(view, value, this.#view, at + keyEnd - key, valueEnd - value);
@@ -121,9 +121,9 @@ export class BlockWriter {
 
   async addPairs(pairs: readonly KvPair[]): Promise<void> {
     for (const { key, value } of pairs) {
-      if (this.#base !== undefined && passesCut(key, this.#base)) await this.#flush(KIND.pairs);
+      if (this.#base !== undefined && crossesBoundary(key, this.#base)) await this.#flush(KIND.pairs);
       const length = key.length + value.length;
-      if (this.#used + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
+      if (this.#usedBytes + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
       const at = this.#beginPair(key.length, value.length);
       this.#block.write(key, at, 'latin1');
       this.#block.set(value, at + key.length);
@@ -132,10 +132,10 @@ export class BlockWriter {
 
   /** Writes the header of a pair and returns the offset for its key. */
   #beginPair(keyLength: number, valueLength: number): number {
-    const at = this.#used;
+    const at = this.#usedBytes;
     this.#view.setUint32(at, keyLength);
     this.#view.setUint32(at + 4, valueLength);
-    this.#used = at + PAIR_HEADER_BYTES + keyLength + valueLength;
+    this.#usedBytes = at + PAIR_HEADER_BYTES + keyLength + valueLength;
     this.#pairs++;
     this.#added += PAIR_HEADER_BYTES + keyLength + valueLength;
     return at + PAIR_HEADER_BYTES;
@@ -150,21 +150,21 @@ export class BlockWriter {
 
   async #flush(kind: number): Promise<void> {
     if (this.#bytes === 0) await this.#append(MAGIC);
-    if (this.#used === HEADER_BYTES) return;
-    const block = this.#block.subarray(0, this.#used);
+    if (this.#usedBytes === HEADER_BYTES) return;
+    const block = this.#block.subarray(0, this.#usedBytes);
     block[0] = kind;
-    block.writeUInt32BE(this.#used - HEADER_BYTES, 1);
-    const sums = kind === KIND.pairs ? this.#sums : new BlockSums(kind);
+    block.writeUInt32BE(this.#usedBytes - HEADER_BYTES, 1);
+    const sums = kind === KIND.pairs ? this.#sums : new BlockChecksums(kind);
     sums.takeUpTo(block, block.length);
     block.writeUInt32BE(sums.checksum, 5);
-    this.#used = HEADER_BYTES;
-    this.#sums = new BlockSums(KIND.pairs);
-    if (kind === KIND.pairs && this.#isThere(block, sums.digest())) return;
+    this.#usedBytes = HEADER_BYTES;
+    this.#sums = new BlockChecksums(KIND.pairs);
+    if (kind === KIND.pairs && this.#tryReuseBaseBlock(block, sums.digest())) return;
     this.#checksum = crc32(block.subarray(0, HEADER_BYTES), this.#checksum);
     await this.#append(block);
   }
 
-  #isThere(block: Buffer, digest: string): boolean {
+  #tryReuseBaseBlock(block: Buffer, digest: string): boolean {
     const key = block.toString('hex', FIRST_KEY_AT, FIRST_KEY_AT + block.readUInt32BE(HEADER_BYTES));
     const same = this.#base?.same(key, digest, block.length);
     const own = { file: this.#name, at: this.#bytes, bytes: block.length, checksum: block.readUInt32BE(5) };
@@ -182,7 +182,7 @@ export class BlockWriter {
     await this.#flush(KIND.pairs);
     this.#block.writeBigUInt64BE(BigInt(this.#pairs), HEADER_BYTES);
     this.#block.writeBigUInt64BE(BigInt(this.#bytes), HEADER_BYTES + 8);
-    this.#used = HEADER_BYTES + END_BYTES;
+    this.#usedBytes = HEADER_BYTES + END_BYTES;
     await this.#flush(KIND.end);
     await this.#writer.commit();
     return { bytes: this.#bytes, pairs: this.#pairs, checksum: hex(this.#checksum), blocks: this.#blocks };
@@ -203,13 +203,13 @@ function firstAtOrAfter(rows: PackedRows, from: number, cut: Buffer): number {
  * Advances past every block boundary at or before the row, and returns whether there was one. There are several if
  * whole blocks were deleted.
  */
-function passesCutAt(rows: PackedRows, row: number, base: BaseBlocks): boolean {
+function crossesBoundaryAt(rows: PackedRows, row: number, base: BaseBlocks): boolean {
   let isPassed = false;
   for (; base.cut !== undefined && isAtOrAfter(rows, row, base.cut.bytes); base.pass()) isPassed = true;
   return isPassed;
 }
 
-function passesCut(key: Key, base: BaseBlocks): boolean {
+function crossesBoundary(key: Key, base: BaseBlocks): boolean {
   let isPassed = false;
   for (; base.cut !== undefined && key >= base.cut.key; base.pass()) isPassed = true;
   return isPassed;

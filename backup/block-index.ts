@@ -67,12 +67,12 @@ export async function readIndex(target: BackupTarget, file: string): Promise<Fil
 /** A cursor over the blocks of the base backup in a key range, in key order. */
 export class BaseBlocks {
   readonly #blocks: ReadonlyMap<string, IndexedBlock>;
-  readonly #cuts: readonly { readonly key: Key; readonly bytes: Buffer }[];
+  readonly #boundaries: readonly { readonly key: Key; readonly bytes: Buffer }[];
   #next = 0;
 
   constructor(blocks: readonly IndexedBlock[]) {
     this.#blocks = new Map(blocks.map((block) => [block.key, block]));
-    this.#cuts = blocks.map(({ key }) => {
+    this.#boundaries = blocks.map(({ key }) => {
       const bytes = Buffer.from(key, 'hex');
       return { bytes, key: keyFromBytes(bytes) };
     });
@@ -80,7 +80,7 @@ export class BaseBlocks {
 
   /** The next block boundary: the first key of the next block of the base. */
   get cut(): { readonly key: Key; readonly bytes: Buffer } | undefined {
-    return this.#cuts[this.#next];
+    return this.#boundaries[this.#next];
   }
 
   /** Advances to the following boundary. */

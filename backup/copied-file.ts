@@ -49,14 +49,14 @@ export async function* pairsWithin(
   }
 }
 
-export type PlaceTaker = (place: { readonly at: number; readonly checksum: number }) => void;
+export type BlockLocationListener = (place: { readonly at: number; readonly checksum: number }) => void;
 
 /** Yields only the blocks stored in the data file `name`, and calls `take` with the offset and checksum of each. */
 export async function* ownBlocks(
   target: BackupTarget,
   name: string,
   { bytes, pairs, checksum }: CopiedFile,
-  take?: PlaceTaker,
+  take?: BlockLocationListener,
 ): AsyncGenerator<Buffer> {
   const shown = `${target.url}/${name}`;
   const reader = await requireFile(target, name);

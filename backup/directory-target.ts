@@ -5,7 +5,7 @@ import { type Disk, DiskError, type Env, realEnv } from '../base/index.ts';
 import { type LeaseEnv, LeaseLock, lockedError } from './lease-lock.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
-const PARTIAL = '.part';
+const PARTIAL_SUFFIX = '.part';
 /** A backup fails rather than leave less free space than this. */
 const RESERVED_BYTES = 64 << 20;
 /** The free space is checked each time this many bytes have been written. */
@@ -30,11 +30,11 @@ export function directoryOf(url: string): string {
   return path;
 }
 
-function unlessMissing(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error;
 }
 
-function explained(error: unknown, url: string): unknown {
+function toBackupError(error: unknown, url: string): unknown {
   if (!(error instanceof DiskError)) return error;
   if (error.code === 'ENOSPC')
     return new BackupError(`there is no space left in ${url}: free some space and try again`);
@@ -60,7 +60,7 @@ export class DirectoryTarget implements BackupTarget {
     try {
       return await work();
     } catch (error) {
-      throw explained(error, this.url);
+      throw toBackupError(error, this.url);
     }
   }
 
@@ -76,8 +76,8 @@ export class DirectoryTarget implements BackupTarget {
 
   list(folder: string): Promise<readonly string[]> {
     return this.#try(async () => {
-      const names = await this.#disk.list(this.#path(folder)).catch(unlessMissing);
-      return names?.filter((name) => !name.endsWith(PARTIAL)) ?? [];
+      const names = await this.#disk.list(this.#path(folder)).catch(ignoreNotFound);
+      return names?.filter((name) => !name.endsWith(PARTIAL_SUFFIX)) ?? [];
     });
   }
 
@@ -94,7 +94,7 @@ export class DirectoryTarget implements BackupTarget {
 
   open(name: string): Promise<TargetReader | undefined> {
     return this.#try(async () => {
-      const file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true }).catch(unlessMissing);
+      const file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true }).catch(ignoreNotFound);
       if (file === undefined) return undefined;
       const bytes = await file.size();
       return {
@@ -112,7 +112,7 @@ export class DirectoryTarget implements BackupTarget {
   create(name: string): Promise<TargetWriter> {
     return this.#try(async () => {
       const path = await this.#makeFolderOf(name);
-      const partial = `${path}${PARTIAL}`;
+      const partial = `${path}${PARTIAL_SUFFIX}`;
       await this.#disk.remove(partial);
       const file = await this.#disk.open(partial, { create: true, isStreamed: true });
       let at = 0;

@@ -4,7 +4,7 @@
  */
 
 import { type BackupKey, type FileCipher, OVERHEAD_BYTES } from './backup-key.ts';
-import { decodeRecord, ENCRYPTED_FORMAT, encodeRecord, FORMAT, MARK, type TargetMark } from './layout.ts';
+import { decodeRecord, ENCRYPTED_FORMAT, encodeRecord, FORMAT, MARKER_FILE, type TargetMarker } from './layout.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
 /** Files are encrypted in segments of this size, so that a part can be read without the rest. */
@@ -16,7 +16,7 @@ const SEGMENTS = '.segments';
 const WHOLE = 'whole';
 const EMPTY = Buffer.alloc(0);
 
-interface EncryptedMark extends TargetMark {
+interface EncryptedMarker extends TargetMarker {
   /** An empty segment, in hexadecimal. It decrypts only with the right key. */
   readonly keyCheck: string;
 }
@@ -73,7 +73,7 @@ export class EncryptedTarget implements BackupTarget {
 
   async get(name: string): Promise<Buffer | undefined> {
     const stored = await this.#stored.get(name);
-    if (name === MARK) return stored && this.#checkMark(stored);
+    if (name === MARKER_FILE) return stored && this.#checkMarker(stored);
     if (stored !== undefined) return this.#decrypt(this.#key.cipherFor(name), name, WHOLE, stored);
     const reader = await this.#openGrowing(name);
     return reader?.read(0, reader.bytes);
@@ -81,20 +81,24 @@ export class EncryptedTarget implements BackupTarget {
 
   put(name: string, contents: Uint8Array): Promise<void> {
     const cipher = this.#key.cipherFor(name);
-    if (name !== MARK) return this.#stored.put(name, cipher.encrypt(WHOLE, contents));
-    const { id } = decodeRecord<TargetMark>(Buffer.from(contents), name);
-    const mark: EncryptedMark = { format: ENCRYPTED_FORMAT, id, keyCheck: cipher.encrypt(id, EMPTY).toString('hex') };
+    if (name !== MARKER_FILE) return this.#stored.put(name, cipher.encrypt(WHOLE, contents));
+    const { id } = decodeRecord<TargetMarker>(Buffer.from(contents), name);
+    const mark: EncryptedMarker = { format: ENCRYPTED_FORMAT, id, keyCheck: cipher.encrypt(id, EMPTY).toString('hex') };
     return this.#stored.put(name, encodeRecord(mark));
   }
 
   /** Every operation reads the marker file first, so a wrong key is detected before anything is read or written. */
-  #checkMark(stored: Buffer): Buffer {
-    const { format, id, keyCheck } = decodeRecord<EncryptedMark>(stored, `${this.url}/${MARK}`, ENCRYPTED_FORMAT);
+  #checkMarker(stored: Buffer): Buffer {
+    const { format, id, keyCheck } = decodeRecord<EncryptedMarker>(
+      stored,
+      `${this.url}/${MARKER_FILE}`,
+      ENCRYPTED_FORMAT,
+    );
     if (format !== ENCRYPTED_FORMAT)
       throw new BackupError(
         `the backups in ${this.url} are not encrypted: omit the key file, or choose another target`,
       );
-    if (this.#key.cipherFor(MARK).decrypt(id, Buffer.from(keyCheck, 'hex')) === undefined)
+    if (this.#key.cipherFor(MARKER_FILE).decrypt(id, Buffer.from(keyCheck, 'hex')) === undefined)
       throw new BackupError(`wrong key: the backups in ${this.url} were not encrypted with ${this.#key.path}`);
     return encodeRecord({ format: FORMAT, id });
   }

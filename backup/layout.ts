@@ -16,7 +16,7 @@ export const FORMAT = 1;
 export const ENCRYPTED_FORMAT = 2;
 /** The format version of the plan and the manifest of a partial backup, which earlier versions must not restore. */
 export const PARTIAL_FORMAT = 3;
-export const MARK = 'shoal-backup.json';
+export const MARKER_FILE = 'shoal-backup.json';
 const COPIES = 'copies';
 /** The folder of incremental backups. */
 const INCREMENTS = 'increments';
@@ -24,7 +24,7 @@ const INCREMENTS = 'increments';
 const PARTIAL = 'partial';
 const CHECKSUM = /\n([0-9a-f]{8})\n$/;
 
-export interface TargetMark {
+export interface TargetMarker {
   readonly format: number;
   /** A random id that distinguishes targets with the same path on different machines. */
   readonly id: string;
@@ -38,7 +38,7 @@ export interface PlannedRange {
 }
 
 /** The binlog position at the timestamp of the backup. */
-export interface LogPlace {
+export interface BackupLogPosition {
   /** Identifies the binlog, since a cluster may have had several: `BinlogStart.after`. */
   readonly start: string;
   readonly file: string;
@@ -46,7 +46,7 @@ export interface LogPlace {
   readonly gtids: string;
 }
 
-export interface CopyPlan {
+export interface BackupPlan {
   readonly format: number;
   /** @@server_uuid of the cluster. */
   readonly serverUuid: string;
@@ -55,7 +55,7 @@ export interface CopyPlan {
   /** How far `timeMs` was ahead of the wall clock; absent where that was within the normal range. */
   readonly clockSkewMs?: number | undefined;
   /** Absent if the binlog is disabled. */
-  readonly log?: LogPlace | undefined;
+  readonly log?: BackupLogPosition | undefined;
   /** The timestamp of the base backup, which stores the unchanged blocks. Absent for a full backup. */
   readonly base?: string | undefined;
   /** Present in a partial backup. */
@@ -71,7 +71,7 @@ export interface CopiedFile extends PlannedRange {
   readonly checksum: string;
 }
 
-export interface Manifest extends Omit<CopyPlan, 'ranges'> {
+export interface Manifest extends Omit<BackupPlan, 'ranges'> {
   /** The version of Shoal that made the backup. */
   readonly version: string;
   /** Absent in the backups of earlier versions. */
@@ -83,7 +83,7 @@ export interface Manifest extends Omit<CopyPlan, 'ranges'> {
   readonly needs?: readonly string[] | undefined;
 }
 
-export function folderOf({ ts, base, scope }: Pick<CopyPlan, 'ts' | 'base' | 'scope'>): string {
+export function folderOf({ ts, base, scope }: Pick<BackupPlan, 'ts' | 'base' | 'scope'>): string {
   if (scope !== undefined) return `${PARTIAL}/${ts}`;
   return `${base === undefined ? COPIES : INCREMENTS}/${ts}`;
 }
@@ -128,9 +128,9 @@ export async function readRecord<T extends { readonly format: number }>(
  * Returns the marker file of a target, or undefined if the target is empty. Throws BackupError if it holds unrelated
  * files.
  */
-export async function readMark(target: BackupTarget): Promise<TargetMark | undefined> {
-  const bytes = await target.get(MARK);
-  const mark = bytes && decodeRecord<TargetMark>(bytes, `${target.url}/${MARK}`, ENCRYPTED_FORMAT);
+export async function readMarker(target: BackupTarget): Promise<TargetMarker | undefined> {
+  const bytes = await target.get(MARKER_FILE);
+  const mark = bytes && decodeRecord<TargetMarker>(bytes, `${target.url}/${MARKER_FILE}`, ENCRYPTED_FORMAT);
   if (mark?.format === ENCRYPTED_FORMAT)
     throw new BackupError(
       `the backups in ${target.url} are encrypted: give their key with --key-file or ENCRYPTION_KEYFILE`,
@@ -141,18 +141,18 @@ export async function readMark(target: BackupTarget): Promise<TargetMark | undef
   throw new BackupError(`${target.url} is not empty and holds no backups (${names[0]}): choose an empty directory`);
 }
 
-export async function requireMark(target: BackupTarget): Promise<TargetMark> {
-  const mark = await readMark(target);
+export async function requireMarker(target: BackupTarget): Promise<TargetMarker> {
+  const mark = await readMarker(target);
   if (mark === undefined) throw new BackupError(`there is no backup in ${target.url}`);
   return mark;
 }
 
 /** Returns the marker file of a target, and creates it if the target is empty. */
-export async function makeMark(target: BackupTarget, random: Random): Promise<TargetMark> {
-  const found = await readMark(target);
+export async function createMarker(target: BackupTarget, random: Random): Promise<TargetMarker> {
+  const found = await readMarker(target);
   if (found !== undefined) return found;
-  const mark: TargetMark = { format: FORMAT, id: Buffer.from(random.bytes(8)).toString('hex') };
-  await target.put(MARK, encodeRecord(mark));
+  const mark: TargetMarker = { format: FORMAT, id: Buffer.from(random.bytes(8)).toString('hex') };
+  await target.put(MARKER_FILE, encodeRecord(mark));
   return mark;
 }
 

@@ -12,18 +12,18 @@ import {
   readGtid,
 } from '../binlog/index.ts';
 import type { RestoreOptions } from '../sql/index.ts';
-import type { LogPlace } from './layout.ts';
+import type { BackupLogPosition } from './layout.ts';
 import { eventsOf, filesBetween } from './log-events.ts';
-import { logFolder, type ShippedTo } from './shipped-log.ts';
+import { logFolder, type UploadProgress } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-export type Moment = NonNullable<RestoreOptions['until']>;
+export type RestorePoint = NonNullable<RestoreOptions['until']>;
 
 export interface LogToReplay {
   readonly target: BackupTarget;
-  readonly from: LogPlace;
-  readonly to: ShippedTo;
-  readonly until: Moment;
+  readonly from: BackupLogPosition;
+  readonly to: UploadProgress;
+  readonly until: RestorePoint;
   /** The zone that SYSTEM stands for in the events, if the backup records it. */
   readonly systemTimeZone?: string | undefined;
 }
@@ -57,7 +57,7 @@ export class LogCursor {
   /** The GTID that is the recovery point, as long as the events have not reached it. */
   get missingGtid(): string | undefined {
     const { until } = this.#log;
-    return typeof until === 'object' && 'gtid' in until && !this.#isAtWantedGtid() ? until.gtid : undefined;
+    return typeof until === 'object' && 'gtid' in until && !this.#isAtTargetGtid() ? until.gtid : undefined;
   }
 
   /** Throws BackupError if a file is missing or damaged. */
@@ -92,7 +92,7 @@ export class LogCursor {
     }
   }
 
-  #isAtWantedGtid(): boolean {
+  #isAtTargetGtid(): boolean {
     const { until } = this.#log;
     if (this.#current === undefined || typeof until !== 'object' || !('gtid' in until)) return false;
     return gtidText(this.#current) === until.gtid.toLowerCase();
@@ -102,7 +102,7 @@ export class LogCursor {
   #enter(gtid: ReadGtid): boolean {
     const { until } = this.#log;
     const isLate = typeof until === 'object' && 'timeMs' in until && gtid.committedMicros > until.timeMs * 1000;
-    if (isLate || this.#isAtWantedGtid()) return false;
+    if (isLate || this.#isAtTargetGtid()) return false;
     this.#current = gtid;
     return true;
   }

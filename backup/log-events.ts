@@ -4,12 +4,12 @@ import { DamagedLog, EVENT, HEADER_BYTES, LENGTH_AT, MAGIC, readEvents } from '.
 import { GtidSet } from '../engine/index.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
-const PIECE_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 
 /** Yields the events of a binlog file in chunks that contain only complete events. */
 export async function* eventsOf(reader: TargetReader, from: number, end: number, name: string): AsyncGenerator<Buffer> {
   for (let at = from; at < end; ) {
-    let piece = await reader.read(at, Math.min(PIECE_BYTES, end - at));
+    let piece = await reader.read(at, Math.min(CHUNK_BYTES, end - at));
     const first = piece.length < HEADER_BYTES ? 0 : piece.readUInt32LE(LENGTH_AT);
     if (first > piece.length && at + first <= end) piece = await reader.read(at, first);
     let whole = 0;
@@ -29,7 +29,7 @@ export async function gtidsBefore(target: BackupTarget, name: string): Promise<s
   const reader = await target.open(name);
   if (reader === undefined) return undefined;
   try {
-    for (const { type, body } of readEvents(await reader.read(0, Math.min(PIECE_BYTES, reader.bytes)), MAGIC.length))
+    for (const { type, body } of readEvents(await reader.read(0, Math.min(CHUNK_BYTES, reader.bytes)), MAGIC.length))
       if (type === EVENT.previousGtids) return GtidSet.fromBytes(body).toString();
     return undefined;
   } catch (error) {

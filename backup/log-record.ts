@@ -9,16 +9,16 @@ import type { Storage } from '../tikv-lite/index.ts';
 
 /** The duration of the uploader's lease, after which another gateway takes over. */
 const LEASE_MS = 15_000;
-const TARGET: Key = keyOf('mshoal:backup:log');
-const SHIPPER: Key = keyOf('mshoal:backup:shipper');
+const TARGET_KEY: Key = keyOf('mshoal:backup:log');
+const SHIPPER_KEY: Key = keyOf('mshoal:backup:shipper');
 /** The target's URL with its parameters, which may include credentials. */
-const ACCESS: Key = keyOf('mshoal:backup:access');
+const ACCESS_KEY: Key = keyOf('mshoal:backup:access');
 /**
  * The key range that backups exclude. Otherwise, read access to a backup would reveal the credentials to write to it.
  */
-export const secretRange: KeyRange & { readonly end: Key } = { start: ACCESS, end: nextKey(ACCESS) };
+export const secretRange: KeyRange & { readonly end: Key } = { start: ACCESS_KEY, end: nextKey(ACCESS_KEY) };
 
-export interface ShippingOrder {
+export interface LogBackupTask {
   readonly target: string;
   /** The id in the target's marker file. On another machine the same path may be a different directory. */
   readonly targetId: string;
@@ -40,28 +40,28 @@ function encode(record: object): Buffer {
   return Buffer.from(JSON.stringify(record));
 }
 
-export async function readOrder(storage: Storage): Promise<ShippingOrder | undefined> {
-  return decode(await storage.getLatest(TARGET));
+export async function readLogBackupTask(storage: Storage): Promise<LogBackupTask | undefined> {
+  return decode(await storage.getLatest(TARGET_KEY));
 }
 
 export async function readAccess(storage: Storage): Promise<string | undefined> {
-  const value = await storage.getLatest(ACCESS);
+  const value = await storage.getLatest(ACCESS_KEY);
   return value && Buffer.from(value).toString();
 }
 
-export function writeOrder(storage: Storage, order: ShippingOrder | undefined, access?: string): Promise<void> {
+export function writeLogBackupTask(storage: Storage, order: LogBackupTask | undefined, access?: string): Promise<void> {
   return inTransaction(storage, (transaction) => {
     if (order === undefined) {
-      transaction.delete(TARGET);
-      transaction.delete(SHIPPER);
-    } else transaction.put(TARGET, encode(order));
-    if (access === undefined) transaction.delete(ACCESS);
-    else transaction.put(ACCESS, Buffer.from(access));
+      transaction.delete(TARGET_KEY);
+      transaction.delete(SHIPPER_KEY);
+    } else transaction.put(TARGET_KEY, encode(order));
+    if (access === undefined) transaction.delete(ACCESS_KEY);
+    else transaction.put(ACCESS_KEY, Buffer.from(access));
   });
 }
 
 export async function readShipper(storage: Storage): Promise<ShipperRecord | undefined> {
-  return decode(await storage.getLatest(SHIPPER));
+  return decode(await storage.getLatest(SHIPPER_KEY));
 }
 
 /**
@@ -74,9 +74,10 @@ export function acquireShipperLease(
   status: LogBackupStatus | undefined,
 ): Promise<boolean> {
   return inTransaction(storage, async (transaction) => {
-    const lease = await leases.acquire(transaction, decode<ShipperRecord>(await transaction.get(SHIPPER)));
+    const lease = await leases.acquire(transaction, decode<ShipperRecord>(await transaction.get(SHIPPER_KEY)));
     const untilMs = physicalMsOf(transaction.startTs) + LEASE_MS;
-    if (lease !== undefined) transaction.put(SHIPPER, encode({ ...lease, untilMs, status } satisfies ShipperRecord));
+    if (lease !== undefined)
+      transaction.put(SHIPPER_KEY, encode({ ...lease, untilMs, status } satisfies ShipperRecord));
     return lease !== undefined;
   });
 }

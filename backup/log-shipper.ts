@@ -27,14 +27,14 @@ import {
   settingRanges,
 } from '../sql/index.ts';
 import { type Storage, TransactionError } from '../tikv-lite/index.ts';
-import { makeMark, manifestsIn, readMark } from './layout.ts';
+import { createMarker, manifestsIn, readMarker } from './layout.ts';
 import {
   acquireShipperLease,
+  type LogBackupTask,
   readAccess,
-  readOrder,
+  readLogBackupTask,
   readShipper,
-  type ShippingOrder,
-  writeOrder,
+  writeLogBackupTask,
 } from './log-record.ts';
 import { openTarget } from './open-target.ts';
 import { withoutTemporaryCredentials } from './s3/s3-location.ts';
@@ -68,19 +68,19 @@ const RENEW_MS = 5000;
  * Settings changed longer ago than this are recorded as changed at this age, because older versions may have been
  * garbage collected.
  */
-const MAX_BACK_MS = 300_000;
+const MAX_LOOKBACK_MS = 300_000;
 /** A warning is logged after this many consecutive failures. */
 const FAILURES_BEFORE_WARNING = 3;
 const PAGE = 256;
 
 /** The upload of one binlog to one target. */
-class Shipping {
-  readonly order: ShippingOrder;
+class LogUpload {
+  readonly order: LogBackupTask;
   readonly target: BackupTarget;
   /** Identifies the binlog. RESET BINARY LOGS starts a new one. */
   readonly start: string;
   readonly copy: LogCopy;
-  #place: LogPosition;
+  #position: LogPosition;
   reachedMs: number;
   behindBytes = 0;
   readonly #options: LogShipperOptions;
@@ -95,14 +95,14 @@ class Shipping {
 
   private constructor(
     options: LogShipperOptions,
-    { order, target, start, place, reachedMs }: Pick<Shipping, 'order' | 'target' | 'start' | 'place' | 'reachedMs'>,
+    { order, target, start, place, reachedMs }: Pick<LogUpload, 'order' | 'target' | 'start' | 'place' | 'reachedMs'>,
     { all, end }: SettingsFile,
   ) {
     this.#options = options;
     this.order = order;
     this.target = target;
     this.start = start;
-    this.#place = place;
+    this.#position = place;
     this.reachedMs = reachedMs;
     this.#settings = textOf(all.at(-1)?.pairs);
     this.#settingsEnd = end;
@@ -122,7 +122,7 @@ class Shipping {
   }
 
   /** Throws BackupError, or SqlError if the binlog is unavailable. */
-  static async begin(options: LogShipperOptions, order: ShippingOrder, target: BackupTarget): Promise<Shipping> {
+  static async begin(options: LogShipperOptions, order: LogBackupTask, target: BackupTarget): Promise<LogUpload> {
     const { storage, binlog } = options;
     // Start at the time of the BACKUP LOGS statement: a backup begun just after it may still be running, and has no
     // manifest with its position yet.
@@ -135,17 +135,17 @@ class Shipping {
     const settings = await readSettings(target, start);
     const parts = { order, target, start, reachedMs: shipped?.reachedMs ?? order.sinceMs };
     if (shipped !== undefined && names.has(shipped.file))
-      return new Shipping(options, { ...parts, place: shipped }, settings);
+      return new LogUpload(options, { ...parts, place: shipped }, settings);
     // Upload whole files, starting early enough to include the position of the newest whole backup.
     const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
     const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
     const [first = file] = [newest?.log?.file ?? file, file].sort();
     const place = { file: first, position: MAGIC.length };
-    return new Shipping(options, { ...parts, place }, settings);
+    return new LogUpload(options, { ...parts, place }, settings);
   }
 
   get place(): LogPosition {
-    return this.copy.written.file === '' ? this.#place : this.copy.written;
+    return this.copy.written.file === '' ? this.#position : this.copy.written;
   }
 
   /** Uploads the events received so far and records the progress in the target. */
@@ -160,7 +160,7 @@ class Shipping {
     if (record === undefined || decodeBinlogStart(record).after !== this.start)
       throw new BackupError('the binary log was reset: take a new backup with BACKUP DATABASE');
     await this.copy.flush();
-    await this.#keepSettings(physicalMsOf(ts));
+    await this.#backUpSettings(physicalMsOf(ts));
     const { place } = this;
     const isAtEnd = place.file > end.file || (place.file === end.file && place.position >= end.position);
     const reachedMs = isAtEnd ? physicalMsOf(ts) : this.reachedMs;
@@ -191,8 +191,8 @@ class Shipping {
   }
 
   /** Records the changes of persisted global variables with their times, because the binlog does not contain them. */
-  async #keepSettings(ms: number): Promise<void> {
-    const sinceMs = Math.max(this.#settingsMs, ms - MAX_BACK_MS);
+  async #backUpSettings(ms: number): Promise<void> {
+    const sinceMs = Math.max(this.#settingsMs, ms - MAX_LOOKBACK_MS);
     // The first entry records the initial values.
     if (this.#settingsEnd === 0)
       await this.#addChanges(sinceMs - 1, { atMs: sinceMs, pairs: await this.#settingsAt(sinceMs) });
@@ -239,8 +239,8 @@ function textOf(pairs: readonly KvPair[] = []): string {
 
 export class LogShipper {
   readonly #options: LogShipperOptions;
-  readonly #rounds: PeriodicTask;
-  #shipping: Shipping | undefined;
+  readonly #pollTask: PeriodicTask;
+  #shipping: LogUpload | undefined;
   #message = '';
   /** The last status before the upload failed. */
   #failed: LogBackupStatus | undefined;
@@ -252,34 +252,34 @@ export class LogShipper {
 
   constructor(options: LogShipperOptions) {
     this.#options = options;
-    this.#rounds = new PeriodicTask({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#round() });
+    this.#pollTask = new PeriodicTask({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#poll() });
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#pollTask.start();
   }
 
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#pollTask.close();
+    await this.#pollTask.untilIdle();
     this.#shipping?.saveSoon();
     await this.#shipping?.round().catch(reportIfBug);
-    await this.#leave();
+    await this.#stopShipping();
   }
 
   /** Starts the binlog backup. Throws BackupError if the URL is not a usable target. */
   async begin(url: string, keyFile: string | undefined): Promise<void> {
     const { env, storage } = this.#options;
     const target = await openTarget(env, url, keyFile);
-    const { id } = await makeMark(target, env.random);
+    const { id } = await createMarker(target, env.random);
     const order = { target: target.url, targetId: id, keyFile, sinceMs: physicalMsOf(await storage.currentTs()) };
     const stored = withoutTemporaryCredentials(url);
     this.#temporaryAccess = stored === url ? undefined : { sinceMs: order.sinceMs, url };
-    await writeOrder(storage, order, stored.includes('?') ? stored : undefined);
+    await writeLogBackupTask(storage, order, stored.includes('?') ? stored : undefined);
   }
 
   async end(): Promise<void> {
-    await writeOrder(this.#options.storage, undefined);
+    await writeLogBackupTask(this.#options.storage, undefined);
   }
 
   /** The status of this gateway's upload, or undefined if it is not the uploader. */
@@ -287,7 +287,7 @@ export class LogShipper {
     if (this.#shipping === undefined) return this.#failed && this.#asOfNow(this.#failed);
     const { order, place, reachedMs, behindBytes } = this.#shipping;
     const { file, position } = place;
-    return this.#asOfNow({ ...this.#beginning(order), file, position, reachedMs, behindBytes });
+    return this.#asOfNow({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes });
   }
 
   #asOfNow(status: LogBackupStatus): LogBackupStatus {
@@ -298,32 +298,32 @@ export class LogShipper {
   /** Returns the status of the binlog backup, whichever gateway uploads. */
   async status(): Promise<LogBackupStatus | undefined> {
     const { storage } = this.#options;
-    const order = await readOrder(storage);
+    const order = await readLogBackupTask(storage);
     if (order === undefined) return undefined;
     this.#shipping?.saveSoon();
     const known = this.own ?? (await readShipper(storage))?.status;
-    return this.#asOfNow(known?.target === order.target ? known : this.#beginning(order));
+    return this.#asOfNow(known?.target === order.target ? known : this.#initialStatus(order));
   }
 
-  #beginning({ target, sinceMs }: ShippingOrder): LogBackupStatus {
+  #initialStatus({ target, sinceMs }: LogBackupTask): LogBackupStatus {
     const state = this.#message === '' ? 'shipping' : 'failing';
     const nothing = { file: '', position: 0, behindBytes: 0, lagSeconds: 0 };
     return { target, state, ...nothing, reachedMs: sinceMs, message: this.#message };
   }
 
-  async #round(): Promise<void> {
+  async #poll(): Promise<void> {
     const { storage, logger } = this.#options;
     try {
-      const order = await readOrder(storage);
+      const order = await readLogBackupTask(storage);
       // A repeated BACKUP LOGS for the same target may carry new credentials.
       const current = this.#shipping?.order;
       if (current !== undefined && (current.targetId !== order?.targetId || current.sinceMs !== order.sinceMs))
-        await this.#leave();
+        await this.#stopShipping();
       if (this.#failed?.target !== order?.target) this.#failed = undefined;
       if (order === undefined) return;
-      if (!(await this.#mayShip(order))) return await this.#leave();
-      this.#failed ??= this.#shipping === undefined ? this.#beginning(order) : undefined;
-      this.#shipping ??= await Shipping.begin(this.#options, order, await this.#open(order));
+      if (!(await this.#mayShip(order))) return await this.#stopShipping();
+      this.#failed ??= this.#shipping === undefined ? this.#initialStatus(order) : undefined;
+      this.#shipping ??= await LogUpload.begin(this.#options, order, await this.#open(order));
       await this.#shipping.round();
       this.#message = '';
       this.#failed = undefined;
@@ -339,35 +339,35 @@ export class LogShipper {
       this.#message = message;
       const last = this.own;
       this.#failed = last && { ...last, state: 'failing', message };
-      if (this.#shipping?.failure !== undefined || error instanceof BackupError) await this.#leave();
+      if (this.#shipping?.failure !== undefined || error instanceof BackupError) await this.#stopShipping();
     }
   }
 
   /** Returns whether this gateway holds the uploader's lease, and acquires or renews it when that is due. */
-  async #mayShip(order: ShippingOrder): Promise<boolean> {
+  async #mayShip(order: LogBackupTask): Promise<boolean> {
     const { storage, env } = this.#options;
     const nowMs = env.clock.monotonicMs();
     if (this.#shipping !== undefined && nowMs - this.#renewedMs < RENEW_MS) return true;
-    if (this.#shipping === undefined && !(await this.#reaches(order))) return false;
+    if (this.#shipping === undefined && !(await this.#canReachTarget(order))) return false;
     if (!(await acquireShipperLease(storage, this.#options.leases(), this.own))) return false;
     this.#renewedMs = nowMs;
     return true;
   }
 
-  async #reaches(order: ShippingOrder): Promise<boolean> {
-    const mark = await readMark(await this.#open(order));
+  async #canReachTarget(order: LogBackupTask): Promise<boolean> {
+    const mark = await readMarker(await this.#open(order));
     if (mark?.id === order.targetId) return true;
     this.#message = `${order.target} on this server is not the target that BACKUP LOGS was started with`;
     return false;
   }
 
-  async #open({ target, sinceMs, keyFile }: ShippingOrder): Promise<BackupTarget> {
+  async #open({ target, sinceMs, keyFile }: LogBackupTask): Promise<BackupTarget> {
     const { storage, env } = this.#options;
     if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url, keyFile);
     return openTarget(env, (await readAccess(storage)) ?? target, keyFile);
   }
 
-  async #leave(): Promise<void> {
+  async #stopShipping(): Promise<void> {
     const shipping = this.#shipping;
     this.#shipping = undefined;
     await shipping?.close();

@@ -20,11 +20,11 @@ import {
   suspendEvents,
   whyTimeIsUnreliable,
 } from '../sql/index.ts';
-import { type LogPlace, type Manifest, manifestsIn } from './layout.ts';
-import { LogCursor, type LogToReplay, type Moment } from './log-cursor.ts';
+import { type BackupLogPosition, type Manifest, manifestsIn } from './layout.ts';
+import { LogCursor, type LogToReplay, type RestorePoint } from './log-cursor.ts';
 import { filesBetween, gtidsBefore } from './log-events.ts';
 import { covers, type Scope, scopeText } from './scope.ts';
-import { logFolder, readSettings, readShipped, type ShippedTo } from './shipped-log.ts';
+import { logFolder, readSettings, readShipped, type UploadProgress } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export function timeText(ms: number): string {
@@ -35,7 +35,7 @@ export function timeText(ms: number): string {
  * Returns the newest backup that contains `wanted` and is not later than the recovery point. Throws BackupError if there
  * is none.
  */
-export async function copyFor(
+export async function chooseBackup(
   target: BackupTarget,
   { until, backupMs }: RestoreOptions,
   wanted: Scope,
@@ -58,7 +58,7 @@ export async function copyFor(
   );
 }
 
-function isBefore({ timeMs, log }: Manifest, until: Moment | undefined): boolean {
+function isBefore({ timeMs, log }: Manifest, until: RestorePoint | undefined): boolean {
   if (until === undefined || until === 'end') return true;
   if ('timeMs' in until) return timeMs <= until.timeMs;
   const gtid = parseGtid(until.gtid);
@@ -79,7 +79,7 @@ export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise
 export async function logAfter(
   target: BackupTarget,
   { log, timeMs, systemTimeZone }: Manifest,
-  until: Moment,
+  until: RestorePoint,
 ): Promise<LogToReplay> {
   const to = log && (await readShipped(target, log.start));
   if (log === undefined || to === undefined || isBehind(to, log)) {
@@ -96,14 +96,18 @@ export async function logAfter(
     throw new BackupError(
       `the binary log in ${target.url} ends at ${timeText(to.reachedMs)}: choose an earlier time, or 'end'`,
     );
-  return { from: await shippedPlace(target, log, to), to, target, until, systemTimeZone };
+  return { from: await shippedPosition(target, log, to), to, target, until, systemTimeZone };
 }
 
 /**
  * Returns the position from which to replay. If no transaction follows `place` in its file, the start of a later file
  * is equivalent, and the upload may have begun there. Throws BackupError if transactions are missing.
  */
-async function shippedPlace(target: BackupTarget, place: LogPlace, to: ShippedTo): Promise<LogPlace> {
+async function shippedPosition(
+  target: BackupTarget,
+  place: BackupLogPosition,
+  to: UploadProgress,
+): Promise<BackupLogPosition> {
   const folder = logFolder(place.start);
   const names = new Set(await target.list(folder));
   const file = filesBetween(place.file, to.file).find((name) => names.has(name));
@@ -113,7 +117,7 @@ async function shippedPlace(target: BackupTarget, place: LogPlace, to: ShippedTo
   throw new BackupError(`${target.url}/${folder}/${place.file} is missing: use another backup`);
 }
 
-function isBehind(to: ShippedTo, { file, position }: LogPlace): boolean {
+function isBehind(to: UploadProgress, { file, position }: BackupLogPosition): boolean {
   return to.file < file || (to.file === file && to.position < position);
 }
 

@@ -31,7 +31,7 @@ import { rangeOf } from './plan.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 import { type JobControl, WorkerPool } from './worker-pool.ts';
 
-export interface RestorePlace {
+export interface RestoreDestination {
   readonly timers: Timers;
   readonly storage: Storage;
   readonly cluster: ClusterView;
@@ -43,7 +43,7 @@ const TRANSACTION_BYTES = 1 << 20;
 const TRANSACTION_PAIRS = 4096;
 
 /** Throws BackupError if the cluster is not empty. */
-export async function requireEmpty({ sql }: RestorePlace): Promise<void> {
+export async function requireEmpty({ sql }: RestoreDestination): Promise<void> {
   await sql.context.accounts.refresh();
   const reason = await whyNotEmpty(sql.catalog, sql.context.accounts.all());
   if (reason !== undefined) throw notEmpty(reason);
@@ -53,8 +53,8 @@ function notEmpty(reason: string): BackupError {
   return new BackupError(`the cluster is not empty, ${reason}: restore into a new cluster with empty data directories`);
 }
 
-export async function restoreCopy(
-  place: RestorePlace,
+export async function restoreSnapshot(
+  place: RestoreDestination,
   target: BackupTarget,
   manifest: Manifest,
   options: JobControl,
@@ -66,7 +66,7 @@ export async function restoreCopy(
   const rows: KeyRange = { start: tablePrefix(0 as TableId), end: tablePrefix((Number(last) + 1) as TableId) };
   await storage.destroyRange(rows);
   try {
-    await spread(
+    await splitAndScatter(
       place.cluster,
       manifest.files.slice(1).map((file) => rangeOf(file).start),
     );
@@ -93,7 +93,7 @@ async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigin
 }
 
 /** Pre-splits and scatters regions, so that all stores share the writes from the start. */
-export async function spread(cluster: ClusterView, boundaries: readonly Key[]): Promise<void> {
+export async function splitAndScatter(cluster: ClusterView, boundaries: readonly Key[]): Promise<void> {
   if (boundaries.length === 0 || (await cluster.stores()).length < 2) return;
   const { regionIds } = await cluster.split(boundaries);
   await cluster.scatter(regionIds);
@@ -101,7 +101,7 @@ export async function spread(cluster: ClusterView, boundaries: readonly Key[]): 
 
 /** Reads the data files concurrently and writes their rows. Returns the pairs of the schema, which it does not write. */
 async function restoreRows(
-  { timers, storage }: RestorePlace,
+  { timers, storage }: RestoreDestination,
   target: BackupTarget,
   manifest: Manifest,
   options: JobControl,

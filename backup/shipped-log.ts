@@ -10,7 +10,7 @@ import { encodeRecord, FORMAT, readRecord } from './layout.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 /** The binlog is in the target up to this position, which includes every transaction committed until `reachedMs`. */
-export interface ShippedTo {
+export interface UploadProgress {
   readonly format: number;
   readonly file: string;
   readonly position: number;
@@ -36,15 +36,15 @@ export function logsIn(target: BackupTarget): Promise<readonly string[]> {
   return target.list(LOGS);
 }
 
-const placeName = (start: string): string => `${logFolder(start)}/shipped.json`;
+const progressFileName = (start: string): string => `${logFolder(start)}/shipped.json`;
 const settingsName = (start: string): string => `${logFolder(start)}/settings`;
 
-export function readShipped(target: BackupTarget, start: string): Promise<ShippedTo | undefined> {
-  return readRecord<ShippedTo>(target, placeName(start));
+export function readShipped(target: BackupTarget, start: string): Promise<UploadProgress | undefined> {
+  return readRecord<UploadProgress>(target, progressFileName(start));
 }
 
-export function writeShipped(target: BackupTarget, start: string, to: Omit<ShippedTo, 'format'>): Promise<void> {
-  return target.put(placeName(start), encodeRecord({ format: FORMAT, ...to }));
+export function writeShipped(target: BackupTarget, start: string, to: Omit<UploadProgress, 'format'>): Promise<void> {
+  return target.put(progressFileName(start), encodeRecord({ format: FORMAT, ...to }));
 }
 
 /** Encodes one line: a CRC32, then JSON with the time and the pairs (keys in hexadecimal, values in base64). */
@@ -103,7 +103,7 @@ export async function addSettings(
 }
 
 /** Returns `reachedMs` without the skew by which the timestamps of the cluster were ahead of its clock. */
-export function wallTimeReached({ reachedMs, skewedPeriods = [] }: ShippedTo): number {
+export function wallTimeReached({ reachedMs, skewedPeriods = [] }: UploadProgress): number {
   const period = skewedPeriods.findLast(({ fromMs, untilMs }) => fromMs <= reachedMs && reachedMs <= untilMs);
   return reachedMs - Math.max(0, period?.skewMs ?? 0);
 }

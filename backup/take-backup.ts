@@ -30,13 +30,13 @@ import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, Transactio
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
 import {
+  type BackupLogPosition,
+  type BackupPlan,
   type CopiedFile,
-  type CopyPlan,
   copiesIn,
   encodeRecord,
   FORMAT,
   folderOf,
-  type LogPlace,
   type Manifest,
   manifestName,
   manifestsIn,
@@ -84,7 +84,7 @@ export interface CopyOptions extends JobControl {
   readonly maxBytesPerSecond: number;
 }
 
-const HOLD_AGAIN_MS = 60_000;
+const GC_HOLD_RENEW_MS = 60_000;
 /** The number of pairs to read between yields to the event loop. */
 const PAGE_PAIRS = 256;
 
@@ -93,7 +93,7 @@ export async function takeBackup(source: CopySource, target: BackupTarget, optio
     const base = await baseFor(target, options);
     const plan = (await resumablePlan(source, target, base, options)) ?? (await newPlan(source, target, base, options));
     const { ranges, ...rest } = plan;
-    const copying = new Copying(source, target, plan, base, options);
+    const copying = new SnapshotBackup(source, target, plan, base, options);
     const files = await copying.run();
     const sum = (of: (file: CopiedFile) => number): number => files.reduce((total, file) => total + of(file), 0);
     const manifest: Manifest = {
@@ -137,20 +137,20 @@ async function newPlan(
   target: BackupTarget,
   base: Manifest | undefined,
   { scope }: CopyOptions,
-): Promise<CopyPlan> {
+): Promise<BackupPlan> {
   const { storage, cluster, binlog, garbage, serverUuid } = source;
   const ts = await storage.currentTs();
   const clockSkewMs = physicalMsOf(ts) - source.clock.nowMs();
   await garbage.hold(ts);
   const contents = await contentsOf(storage, ts, scope);
   const regions = await cluster.regions({ start: MIN_KEY });
-  const plan: CopyPlan = {
+  const plan: BackupPlan = {
     format: scope === undefined ? FORMAT : PARTIAL_FORMAT,
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),
     ...(clockSkewMs > MAX_SKEW_MS && { clockSkewMs }),
-    log: binlog && (await logPlaceAt(storage, binlog, ts)),
+    log: binlog && (await logPositionAt(storage, binlog, ts)),
     base: base?.ts,
     scope,
     ranges: planRanges(regions.filter(({ keys }) => rangesWithin(keys, contents).length > 0)),
@@ -159,7 +159,7 @@ async function newPlan(
   return plan;
 }
 
-async function logPlaceAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promise<LogPlace | undefined> {
+async function logPositionAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promise<BackupLogPosition | undefined> {
   const { file, position, executed } = await binlog.status(ts);
   const start = await storage.snapshot(ts).get(binlogStartKey);
   if (file === '' || start === undefined) return undefined;
@@ -172,12 +172,12 @@ async function resumablePlan(
   target: BackupTarget,
   base: Manifest | undefined,
   { scope }: CopyOptions,
-): Promise<CopyPlan | undefined> {
-  let found: CopyPlan | undefined;
+): Promise<BackupPlan | undefined> {
+  let found: BackupPlan | undefined;
   for (const folder of [...(await copiesIn(target))].reverse()) {
     if ((await target.get(manifestName(folder))) !== undefined) continue;
     const isWanted = found === undefined && folder.startsWith(folderOf({ ts: '', base: base?.ts, scope }));
-    const plan = isWanted ? await readRecord<CopyPlan>(target, planName(folder)) : undefined;
+    const plan = isWanted ? await readRecord<BackupPlan>(target, planName(folder)) : undefined;
     const isOurs = plan?.serverUuid === source.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
     if (isOurs && (await isReadable(source, BigInt(plan.ts) as Ts))) found = plan;
     else await target.remove(folder);
@@ -199,25 +199,25 @@ async function isReadable({ storage, garbage }: CopySource, ts: Ts): Promise<boo
 }
 
 /** Writes the data files of a plan concurrently. */
-class Copying {
+class SnapshotBackup {
   readonly #source: CopySource;
   readonly #target: BackupTarget;
-  readonly #plan: CopyPlan;
+  readonly #plan: BackupPlan;
   readonly #base: Manifest | undefined;
-  readonly #needs = new Set<string>();
+  readonly #dependencies = new Set<string>();
   readonly #options: CopyOptions;
   readonly #snapshot: Snapshot;
   readonly #sinceMs: number;
   readonly #workers = new WorkerPool();
   readonly #task: Task;
-  #heldMs: number;
+  #gcHoldRenewedMs: number;
   #bytes = 0;
   #done = 0;
 
   constructor(
     source: CopySource,
     target: BackupTarget,
-    plan: CopyPlan,
+    plan: BackupPlan,
     base: Manifest | undefined,
     options: CopyOptions,
   ) {
@@ -229,7 +229,7 @@ class Copying {
     const { checkInterrupted } = options;
     this.#snapshot = source.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted });
     this.#sinceMs = source.clock.monotonicMs();
-    this.#heldMs = this.#sinceMs;
+    this.#gcHoldRenewedMs = this.#sinceMs;
     this.#task = new Task(source, { priority: 'low' });
   }
 
@@ -240,9 +240,9 @@ class Copying {
     try {
       const contents = await contentsOf(this.#source.storage, this.#snapshot.ts, this.#plan.scope);
       await this.#workers.run(ranges, this.#options.concurrency, async (range, at) => {
-        const { blocks, ...summary } = (await this.#written(range)) ?? (await this.#write(range, contents));
+        const { blocks, ...summary } = (await this.#existingFileIndex(range)) ?? (await this.#write(range, contents));
         files[at] = { ...range, ...summary };
-        for (const { file } of blocks) this.#needs.add(file.slice(0, file.lastIndexOf('/')));
+        for (const { file } of blocks) this.#dependencies.add(file.slice(0, file.lastIndexOf('/')));
         this.#done++;
       });
     } finally {
@@ -253,7 +253,7 @@ class Copying {
 
   /** The folders of earlier backups that store blocks of this one. */
   get needs(): readonly string[] {
-    return [...this.#needs].filter((folder) => folder !== folderOf(this.#plan)).sort();
+    return [...this.#dependencies].filter((folder) => folder !== folderOf(this.#plan)).sort();
   }
 
   #nameOf({ file }: PlannedRange): string {
@@ -264,13 +264,13 @@ class Copying {
    * Returns the index of the file if an interrupted attempt has already written it. The file is verified, because it
    * may have been corrupted since.
    */
-  async #written(range: PlannedRange): Promise<FileIndex | undefined> {
+  async #existingFileIndex(range: PlannedRange): Promise<FileIndex | undefined> {
     const name = this.#nameOf(range);
     const reader = await this.#target.open(name);
     if (reader === undefined) return undefined;
     try {
       const blocks = new BlockReader(reader, name);
-      while ((await blocks.next()) !== undefined) await this.#pace(0);
+      while ((await blocks.next()) !== undefined) await this.#throttle(0);
       const index = await readIndex(this.#target, name);
       return index?.checksum === blocks.summary.checksum ? index : undefined;
     } catch (error) {
@@ -312,7 +312,7 @@ class Copying {
           if (pairs.length === 0) return;
           await file.addPairs(pairs);
         }
-        await this.#pace(file.takeBytes());
+        await this.#throttle(file.takeBytes());
       }
     } finally {
       scanner.close();
@@ -322,7 +322,7 @@ class Copying {
   /**
    * Reports progress, renews the GC hold and yields after each page. Sleeps if the backup is ahead of its rate limit.
    */
-  async #pace(bytes: number): Promise<void> {
+  async #throttle(bytes: number): Promise<void> {
     const { clock, timers, garbage } = this.#source;
     const { maxBytesPerSecond, checkInterrupted, progress } = this.#options;
     this.#bytes += bytes;
@@ -330,8 +330,8 @@ class Copying {
     checkInterrupted();
     this.#workers.checkOthers();
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#heldMs > HOLD_AGAIN_MS) {
-      this.#heldMs = nowMs;
+    if (nowMs - this.#gcHoldRenewedMs > GC_HOLD_RENEW_MS) {
+      this.#gcHoldRenewedMs = nowMs;
       await garbage.hold(this.#snapshot.ts);
     }
     const aheadMs = (this.#bytes / maxBytesPerSecond) * 1000 - (nowMs - this.#sinceMs);

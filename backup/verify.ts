@@ -3,12 +3,20 @@
 import { DamagedLog, MAGIC, readEvents } from '../binlog/index.ts';
 import { readIndex } from './block-index.ts';
 import { ownBlocks } from './copied-file.ts';
-import { type CopiedFile, copiesIn, folderOf, type Manifest, manifestName, readRecord, requireMark } from './layout.ts';
+import {
+  type CopiedFile,
+  copiesIn,
+  folderOf,
+  type Manifest,
+  manifestName,
+  readRecord,
+  requireMarker,
+} from './layout.ts';
 import { eventsOf, filesBetween } from './log-events.ts';
-import { logFolder, logsIn, readSettings, readShipped, type ShippedTo } from './shipped-log.ts';
+import { logFolder, logsIn, readSettings, readShipped, type UploadProgress } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-export interface Verified {
+export interface VerifyResult {
   /** The backups that are complete and intact. */
   readonly copies: readonly Manifest[];
   /** One message for each problem found. */
@@ -16,14 +24,14 @@ export interface Verified {
   /** The folders of backups that were interrupted or are still running. */
   readonly unfinished: readonly string[];
   /** The binlogs that are intact as far as they were uploaded. */
-  readonly logs: readonly { readonly first: string; readonly to: ShippedTo }[];
+  readonly logs: readonly { readonly first: string; readonly to: UploadProgress }[];
 }
 
 /** Throws BackupError if the target contains no backups. */
-export async function verifyTarget(target: BackupTarget): Promise<Verified> {
-  await requireMark(target);
+export async function verifyTarget(target: BackupTarget): Promise<VerifyResult> {
+  await requireMarker(target);
   const [copies, faults, unfinished]: [Manifest[], string[], string[]] = [[], [], []];
-  const sound: SoundBlocks = new Map();
+  const sound: VerifiedBlocks = new Map();
   const addFault = (error: unknown): undefined => {
     if (!(error instanceof BackupError)) throw error;
     faults.push(error.message);
@@ -37,7 +45,7 @@ export async function verifyTarget(target: BackupTarget): Promise<Verified> {
     if (manifest === undefined) unfinished.push(folder);
     else copies.push(manifest);
   }
-  const logs: Verified['logs'][number][] = [];
+  const logs: VerifyResult['logs'][number][] = [];
   for (const start of await logsIn(target)) {
     const log = await verifyLog(target, start).catch(addFault);
     if (log !== undefined) logs.push(log);
@@ -46,7 +54,7 @@ export async function verifyTarget(target: BackupTarget): Promise<Verified> {
 }
 
 /** Verifies every binlog event up to the uploaded position. */
-async function verifyLog(target: BackupTarget, start: string): Promise<Verified['logs'][number] | undefined> {
+async function verifyLog(target: BackupTarget, start: string): Promise<VerifyResult['logs'][number] | undefined> {
   const to = await readShipped(target, start);
   if (to === undefined) return undefined;
   await readSettings(target, start);
@@ -75,7 +83,7 @@ async function verifyLog(target: BackupTarget, start: string): Promise<Verified[
 }
 
 /** The offsets and checksums of the verified blocks, by data file. */
-type SoundBlocks = Map<string, Map<number, number>>;
+type VerifiedBlocks = Map<string, Map<number, number>>;
 
 /**
  * Verifies one data file. Older backups must be verified first, because an incremental backup refers to their blocks.
@@ -84,7 +92,7 @@ async function verifyFile(
   target: BackupTarget,
   manifest: Manifest,
   file: CopiedFile,
-  sound: SoundBlocks,
+  sound: VerifiedBlocks,
 ): Promise<void> {
   const name = `${folderOf(manifest)}/${file.file}`;
   const own = new Map<number, number>();

@@ -8,9 +8,9 @@ import { LruCache } from './collections/lru-cache.ts';
 
 export const RECOVERED_BUG = 'recovered from an internal error; please report it';
 /** Each message is reported once. Beyond this number, the least recent is forgotten and may be reported again. */
-const MAX_REMEMBERED = 100;
+const MAX_TRACKED_BUGS = 100;
 
-const reported = new LruCache<string, true>(MAX_REMEMBERED);
+const reported = new LruCache<string, true>(MAX_TRACKED_BUGS);
 let report = (error: Error): void =>
   process.emitWarning(`Shoal ${RECOVERED_BUG}: ${error.stack}`, { code: 'SHOAL_BUG' });
 

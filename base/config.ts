@@ -30,7 +30,7 @@ function parseScalar(text: string): unknown {
  * Recognizes the variables that Kubernetes sets in every container for a Service whose name begins with `shoal`, such
  * as SHOAL_SERVICE_HOST, SHOAL_PD_PORT=tcp://… and SHOAL_PORT_4000_TCP_ADDR. They are not Shoal settings.
  */
-function isOfService(name: string, text: string | undefined): boolean {
+function isKubernetesServiceVariable(name: string, text: string | undefined): boolean {
   if (/_SERVICE_(HOST|PORT(_\w+)?)$/.test(name) || /_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name))
     return true;
   return name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(text ?? '');
@@ -44,12 +44,12 @@ function fromEnvironment(defaults: Tree, variables: Readonly<Record<string, stri
       const name = `SHOAL_${table}_${key}`.replaceAll('-', '_').toUpperCase();
       known.add(name);
       const text = variables[name];
-      if (text !== undefined && !isOfService(name, text))
+      if (text !== undefined && !isKubernetesServiceVariable(name, text))
         tree[table] = { ...(tree[table] as Tree | undefined), [key]: parseScalar(text) };
     }
   }
   const unknown = Object.keys(variables).find(
-    (name) => name.startsWith('SHOAL_') && !known.has(name) && !isOfService(name, variables[name]),
+    (name) => name.startsWith('SHOAL_') && !known.has(name) && !isKubernetesServiceVariable(name, variables[name]),
   );
   if (unknown !== undefined)
     throw new ConfigError(`unknown environment variable ${unknown}${suggestion(closestName(unknown, [...known]))}`);

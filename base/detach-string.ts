@@ -1,14 +1,14 @@
 /** Copies a substring so that it does not keep its source string in memory. */
 
 /** V8 already copies substrings that are shorter than this. */
-const SHORTEST_SHARED = 13;
+const MIN_SLICED_LENGTH = 13;
 /** Longer strings are not copied, because their own length already dominates the memory accounting. */
-const LONGEST_COPIED = 1 << 18;
+const MAX_COPIED_LENGTH = 1 << 18;
 
 /**
  * Returns a copy of a string that does not reference its source. In V8, a substring keeps the whole source string
  * alive, so call this before storing one for a long time.
  */
 export function detachString(text: string): string {
-  return text.length < SHORTEST_SHARED || text.length > LONGEST_COPIED ? text : ` ${text}`.slice(1);
+  return text.length < MIN_SLICED_LENGTH || text.length > MAX_COPIED_LENGTH ? text : ` ${text}`.slice(1);
 }

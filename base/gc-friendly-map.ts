@@ -11,12 +11,12 @@
  */
 
 /** The collection is replaced once the number of insertions exceeds its size by this much. */
-const RENEWAL = 64;
+const REBUILD_INTERVAL = 64;
 /** A larger collection is not replaced, because its entries are not short-lived. */
-const MAX_COPIED = 1024;
+const MAX_COPIED_ENTRIES = 1024;
 
-function isDue(added: number, size: number): boolean {
-  return added >= RENEWAL + size && size <= MAX_COPIED;
+function isRebuildDue(added: number, size: number): boolean {
+  return added >= REBUILD_INTERVAL + size && size <= MAX_COPIED_ENTRIES;
 }
 
 export class GcFriendlyMap<K, V> {
@@ -36,7 +36,7 @@ export class GcFriendlyMap<K, V> {
   }
 
   set(key: K, value: V): void {
-    if (isDue(++this.#added, this.#entries.size)) {
+    if (isRebuildDue(++this.#added, this.#entries.size)) {
       this.#entries = new Map(this.#entries);
       this.#added = 0;
     }
@@ -77,7 +77,7 @@ export class GcFriendlySet<T> {
   }
 
   add(member: T): void {
-    if (isDue(++this.#added, this.#members.size)) {
+    if (isRebuildDue(++this.#added, this.#members.size)) {
       this.#members = new Set(this.#members);
       this.#added = 0;
     }

@@ -10,7 +10,7 @@ export const FULL_DISK_ONSET_MS = 2500;
 export class HealthReports<Id, Trouble, Report extends { readonly trouble: Trouble | undefined }> {
   readonly #clock: Clock;
   readonly #troubles: readonly Trouble[];
-  readonly #heard = new Map<Id, { readonly report: Report; readonly atMs: number }>();
+  readonly #latestReports = new Map<Id, { readonly report: Report; readonly atMs: number }>();
 
   /** `troubles` lists the mildest first. */
   constructor(clock: Clock, troubles: readonly Trouble[]) {
@@ -19,20 +19,20 @@ export class HealthReports<Id, Trouble, Report extends { readonly trouble: Troub
   }
 
   set(id: Id, report: Report): void {
-    this.#heard.set(id, { report, atMs: this.#clock.monotonicMs() });
+    this.#latestReports.set(id, { report, atMs: this.#clock.monotonicMs() });
   }
 
   /** Returns the member's report, unless it is outdated. */
   get(id: Id): Report | undefined {
-    const heard = this.#heard.get(id);
+    const heard = this.#latestReports.get(id);
     if (heard === undefined || this.#clock.monotonicMs() - heard.atMs < VALID_MS) return heard?.report;
-    this.#heard.delete(id);
+    this.#latestReports.delete(id);
     return undefined;
   }
 
   /** Returns the reports that are not outdated. */
   current(): readonly (Report & { readonly id: Id })[] {
-    return [...this.#heard.keys()].flatMap((id) => {
+    return [...this.#latestReports.keys()].flatMap((id) => {
       const report = this.get(id);
       return report === undefined ? [] : [{ ...report, id }];
     });

@@ -7,10 +7,10 @@ export { ByteWriter } from './codec/byte-writer.ts';
 export {
   bufferOver,
   copyBytes,
+  maxUtf8Bytes,
   partOf,
   readBinary,
   readUtf8,
-  utf8Room,
   viewOf,
   writeBinary,
   writeUtf8,
@@ -59,7 +59,13 @@ export type {
   TlsClientOptions,
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
-export { hasHeapHeadroom, isHeapTight, registerHeapCache, relieveHeap, YOUNG_BYTES } from './env/heap-headroom.ts';
+export {
+  hasHeapHeadroom,
+  isHeapTight,
+  registerHeapCache,
+  relieveHeap,
+  YOUNG_GENERATION_BYTES,
+} from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { openFilesLimit } from './env/open-files.ts';
@@ -72,7 +78,7 @@ export {
 } from './env/outside-files.ts';
 export { pause, within } from './env/pauses.ts';
 export { PeriodicTask } from './env/periodic-task.ts';
-export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
+export type { ChildProcess, ParentLink, ProcessExit, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
 export { loadInstalled, programDirectory } from './env/real/installed-package.ts';
 export { realEnv } from './env/real/real-env.ts';

@@ -35,11 +35,11 @@ import {
   type LogPosition,
   type LogStatus,
 } from '../sql/index.ts';
-import { ChangesGone, type FeedHoldUp, type Storage } from '../tikv-lite/index.ts';
+import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
 import { eventFormatAt, useNewestFormat } from './event-format.ts';
 import { IncompleteLog } from './files/recover-log.ts';
 import { startNoteCleanup } from './note-cleanup.ts';
-import { LogOutrun, Pipeline, type PipelineOptions } from './pipeline.ts';
+import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_MS, servePipeline } from './serve-pipeline.ts';
 import { earliest, mayBeSideLog, SideLogs } from './side-logs.ts';
@@ -56,7 +56,7 @@ export interface BinlogOptions extends PipelineOptions {
   readonly others?: OtherWriters | undefined;
 }
 
-interface Running {
+interface RunningLog {
   readonly pipeline: Pipeline;
   readonly served: ServedLog;
   readonly start: BinlogStart;
@@ -64,9 +64,9 @@ interface Running {
 
 const RETRY_MS = 2000;
 /** The polling interval of requests that wait for the binlog to be reopened. */
-const LOOK_MS = 10;
+const REOPEN_POLL_MS = 10;
 /** The maximum time that server startup waits for the binlog to open. */
-const OPENING_MS = 2000;
+const OPEN_TIMEOUT_MS = 2000;
 /** The memory limit of a transaction on the binlog's own records. */
 const RECORD_BYTES = 1 << 20;
 
@@ -74,11 +74,11 @@ export class BinlogNode implements BinaryLog {
   readonly #options: BinlogOptions;
   readonly #running: Promise<void>;
   /** The most recently opened pipeline. After it has ended, its files still report their last state. */
-  #current: Running | undefined;
+  #current: RunningLog | undefined;
   /** Settles with the next attempt to open the log. */
-  #opening: Promise<Running>;
+  #opening: Promise<RunningLog>;
   /** Set when the changes needed to continue the binlog are no longer available. */
-  #outrun: LogOutrun | undefined;
+  #historyLostError: HistoryLostError | undefined;
   #hasLostHistory = false;
   /** True from the first attempt to copy the files of another node until the log is open or has stopped. */
   #isCopying = false;
@@ -86,11 +86,11 @@ export class BinlogNode implements BinaryLog {
   #isClosed = false;
   readonly #noteCleanup: PeriodicTask;
   readonly #resetChecks: PeriodicTask;
-  readonly #sides: SideLogs;
+  readonly #sideLogs: SideLogs;
 
   private constructor(options: BinlogOptions) {
     this.#options = options;
-    this.#sides = new SideLogs(options);
+    this.#sideLogs = new SideLogs(options);
     this.#opening = this.#open();
     this.#running = this.#run();
     this.#noteCleanup = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
@@ -112,7 +112,7 @@ export class BinlogNode implements BinaryLog {
       () => undefined,
       (error: unknown) => (error instanceof IncompleteLog ? error : reportIfBug(error)),
     );
-    const refusal = await within(options.env.timers, OPENING_MS, failure);
+    const refusal = await within(options.env.timers, OPEN_TIMEOUT_MS, failure);
     if (refusal === undefined) return node;
     await node.close();
     throw refusal;
@@ -127,12 +127,12 @@ export class BinlogNode implements BinaryLog {
     const running = await this.#opening.catch(reportIfBug);
     await running?.pipeline.close();
     await this.#running;
-    await this.#sides.close();
+    await this.#sideLogs.close();
   }
 
   /** GC must keep all changes committed after this timestamp. */
   get neededAfter(): Ts {
-    return earliest(this.#current?.pipeline.files.neededAfter ?? NO_TS, this.#sides.neededAfter);
+    return earliest(this.#current?.pipeline.files.neededAfter ?? NO_TS, this.#sideLogs.neededAfter);
   }
 
   /**
@@ -148,14 +148,14 @@ export class BinlogNode implements BinaryLog {
    * again.
    */
   get hasSideLogLostHistory(): boolean {
-    return this.#sides.haveLostHistory;
+    return this.#sideLogs.haveLostHistory;
   }
 
   /** Returns why another node should be asked for this log or file, or undefined if this one can respond. */
   whyUnavailable(name: string): string | undefined {
     if (this.#isClosed) return 'it is stopping';
     if (this.#isCopying && !this.#hasLostHistory) return 'it has yet to copy missing files from another binlog node';
-    return this.#sides.hasLost(name) ? `${name} is not being written` : undefined;
+    return this.#sideLogs.hasLost(name) ? `${name} is not being written` : undefined;
   }
 
   /** Every transaction committed at or before this timestamp is in the binlog. */
@@ -164,38 +164,38 @@ export class BinlogNode implements BinaryLog {
   }
 
   /** The reason why the change feed is not advancing, if any. */
-  get holdUp(): FeedHoldUp | undefined {
+  get holdUp(): FeedStall | undefined {
     return this.#current?.pipeline.holdUp;
   }
 
-  async #open(): Promise<Running> {
-    if (this.#outrun === undefined) {
+  async #open(): Promise<RunningLog> {
+    if (this.#historyLostError === undefined) {
       try {
         return await this.#openOnce();
       } catch (error) {
         if (error instanceof IncompleteLog) return this.#replaceFiles(error);
-        if (!(error instanceof LogOutrun)) throw error;
-        this.#outrun = error;
+        if (!(error instanceof HistoryLostError)) throw error;
+        this.#historyLostError = error;
       }
     }
-    if (!(await this.#takeOver(this.#outrun))) {
-      if ((await readStart(this.#options.storage)).start.hasEnded !== true) throw this.#stop(this.#outrun);
-      await this.#startSuccessor(this.#outrun);
+    if (!(await this.#takeOver(this.#historyLostError))) {
+      if ((await readStart(this.#options.storage)).start.hasEnded !== true) throw this.#stop(this.#historyLostError);
+      await this.#startSuccessor(this.#historyLostError);
     }
-    this.#outrun = undefined;
+    this.#historyLostError = undefined;
     this.#hasLostHistory = false;
     return this.#openOnce();
   }
 
   /** Replaces incomplete files with those of another node. Rejects with `error` if no other node has them. */
-  async #replaceFiles(error: IncompleteLog): Promise<Running> {
+  async #replaceFiles(error: IncompleteLog): Promise<RunningLog> {
     const { start } = await readStart(this.#options.storage);
     if (!(await this.#takeOver({ message: error.problem, start }, { isIncomplete: true }))) throw error;
     return this.#openOnce();
   }
 
   /** Stops the binlog. Continuing would omit committed transactions, so only the operator may decide that. */
-  #stop({ message }: LogOutrun): Error {
+  #stop({ message }: HistoryLostError): Error {
     const error = new Error(
       `${BINLOG_HISTORY_LOST} (${message}); run RESET MASTER, then give every consumer a new snapshot`,
     );
@@ -210,7 +210,7 @@ export class BinlogNode implements BinaryLog {
    * that may have it is unreachable.
    */
   async #takeOver(
-    { message, start }: Pick<LogOutrun, 'message' | 'start'>,
+    { message, start }: Pick<HistoryLostError, 'message' | 'start'>,
     { isIncomplete = false } = {},
   ): Promise<boolean> {
     const { others, logger, storage } = this.#options;
@@ -229,12 +229,12 @@ export class BinlogNode implements BinaryLog {
     }
   }
 
-  async #openOnce(): Promise<Running> {
+  async #openOnce(): Promise<RunningLog> {
     const { storage, settings, serverUuid, env } = this.#options;
     const { start } = await readStart(storage);
     const set = start.settings === undefined ? await storage.getLatest(binlogSettingsKey) : undefined;
     const first = start.settings ?? (set === undefined ? settings : decodeBinlogSettings(set));
-    const used = (set: BinlogSettings): void => this.#sides.follow(set);
+    const used = (set: BinlogSettings): void => this.#sideLogs.follow(set);
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
     const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'the binlog' });
@@ -256,7 +256,7 @@ export class BinlogNode implements BinaryLog {
       } catch (error) {
         if (this.#isClosed) return;
         // Every node that joins late is outrun. The next attempt logs whether it could copy the files or has to stop.
-        if (error instanceof LogOutrun) this.#outrun = error;
+        if (error instanceof HistoryLostError) this.#historyLostError = error;
         else if (!this.#hasLostHistory)
           this.#options.logger.error({ err: error }, 'failed to write the binlog; will retry');
         await this.#pause();
@@ -274,7 +274,7 @@ export class BinlogNode implements BinaryLog {
   }
 
   /** Starts a new binlog after the old one was switched off for a while. Consumers need a new snapshot. */
-  async #startSuccessor({ message, last, start }: LogOutrun): Promise<void> {
+  async #startSuccessor({ message, last, start }: HistoryLostError): Promise<void> {
     this.#options.logger.warn(`${message}; starting a new binlog, so consumers need a new snapshot`);
     // One extra purged GTID represents the transactions that were committed in between.
     await beginLog(this.#options, { purged: Number(last.gtid) + 1, firstFile: last.file + 1 }, start);
@@ -290,7 +290,7 @@ export class BinlogNode implements BinaryLog {
     });
   }
 
-  async #served(): Promise<ServedLog> {
+  async #servedLog(): Promise<ServedLog> {
     try {
       const running = await within(this.#options.env.timers, CATCH_UP_MS, this.#opening);
       if (running === undefined) throw new Error('the binlog is still being opened');
@@ -302,18 +302,18 @@ export class BinlogNode implements BinaryLog {
   }
 
   /** Runs a request. If the current binlog ends in the meantime, the request is retried on its successor. */
-  async #ask<T>(question: (served: ServedLog) => Promise<T>): Promise<T> {
+  async #withMainLog<T>(question: (served: ServedLog) => Promise<T>): Promise<T> {
     const opening = this.#opening;
-    const served = await this.#served();
+    const served = await this.#servedLog();
     try {
       return await question(served);
     } catch (error) {
       const { pipeline } = await opening;
-      const isOver = pipeline.isClosed || error instanceof ChangesGone;
+      const isOver = pipeline.isClosed || error instanceof ChangesCollectedError;
       if (!isOver || this.#isClosed) throw error;
       await pipeline.ended.catch(reportIfBug);
-      while (this.#opening === opening && !this.#isClosed) await pause(this.#options.env.timers, LOOK_MS);
-      return this.#ask(question);
+      while (this.#opening === opening && !this.#isClosed) await pause(this.#options.env.timers, REOPEN_POLL_MS);
+      return this.#withMainLog(question);
     }
   }
 
@@ -325,23 +325,23 @@ export class BinlogNode implements BinaryLog {
   }
 
   get written(): LogStatus {
-    return this.#current?.served.written ?? NOTHING;
+    return this.#current?.served.written ?? EMPTY_STATUS;
   }
 
   status(at?: Ts, log = ''): Promise<LogStatus> {
-    return this.#askLog(log, (served) => served.status(at));
+    return this.#withNamedLog(log, (served) => served.status(at));
   }
 
   /** Runs a request on the named side log, or else on the main binlog. */
-  async #askLog<T>(name: string, question: (served: ServedLog) => Promise<T>): Promise<T> {
-    const side = await this.#side(name);
-    if (side === undefined) return this.#ask(question);
+  async #withNamedLog<T>(name: string, question: (served: ServedLog) => Promise<T>): Promise<T> {
+    const side = await this.#sideLog(name);
+    if (side === undefined) return this.#withMainLog(question);
     try {
       return await question(side);
     } catch (error) {
-      if (!(error instanceof ChangesGone) || this.#options.others === undefined) throw error;
+      if (!(error instanceof ChangesCollectedError) || this.#options.others === undefined) throw error;
       // The side log is reopened with the files of another node.
-      return question((await this.#side(name)) ?? side);
+      return question((await this.#sideLog(name)) ?? side);
     }
   }
 
@@ -349,32 +349,32 @@ export class BinlogNode implements BinaryLog {
    * Returns the side log with this name, after the main binlog has caught up with the settings that define the side
    * logs.
    */
-  async #side(name: string): Promise<ServedLog | undefined> {
-    const known = this.#sides.of(name);
+  async #sideLog(name: string): Promise<ServedLog | undefined> {
+    const known = this.#sideLogs.of(name);
     if (known !== undefined || !mayBeSideLog(name)) return known;
-    await this.#ask((served) => served.status());
-    return this.#sides.of(name);
+    await this.#withMainLog((served) => served.status());
+    return this.#sideLogs.of(name);
   }
 
   files(log = ''): Promise<readonly LogFile[]> {
-    return this.#askLog(log, (served) => served.files());
+    return this.#withNamedLog(log, (served) => served.files());
   }
 
   async *events(from: Partial<LogPosition>): AsyncIterable<LogEventLine> {
-    yield* ((await this.#side(from.file ?? '')) ?? (await this.#served())).events(from);
+    yield* ((await this.#sideLog(from.file ?? '')) ?? (await this.#servedLog())).events(from);
   }
 
   async purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void> {
-    const side = 'file' in until ? await this.#side(until.file) : undefined;
-    return (side ?? (await this.#served())).purge(until);
+    const side = 'file' in until ? await this.#sideLog(until.file) : undefined;
+    return (side ?? (await this.#servedLog())).purge(until);
   }
 
   async dump(request: DumpRequest, client: DumpClient): Promise<void> {
-    return ((await this.#side(request.file)) ?? (await this.#served())).dump(request, client);
+    return ((await this.#sideLog(request.file)) ?? (await this.#servedLog())).dump(request, client);
   }
 }
 
-const NOTHING: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
+const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
 
 async function readStart(storage: Storage): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
   const record = await storage.getLatest(binlogStartKey);
@@ -401,7 +401,7 @@ async function beginLog(
     const record = await transaction.get(binlogStartKey);
     if (record !== undefined && decodeBinlogStart(record).after !== before?.after) return;
     const ts = transaction.startTs;
-    const place = successor ?? { purged: await countOlder(storage, env.timers, ts), firstFile: 1 };
+    const place = successor ?? { purged: await initialPurgedCount(storage, env.timers, ts), firstFile: 1 };
     const set = await transaction.get(binlogSettingsKey);
     const settings =
       set === undefined
@@ -424,7 +424,7 @@ export async function endLog(storage: Storage): Promise<void> {
 }
 
 /** Returns the initial number of purged GTIDs: one represents all data that existed before the binlog. */
-async function countOlder(storage: Storage, timers: Timers, ts: Ts): Promise<number> {
+async function initialPurgedCount(storage: Storage, timers: Timers, ts: Ts): Promise<number> {
   const databases = await databasesAt(storage, timers, ts);
   return databases?.size === 0 ? 0 : 1;
 }

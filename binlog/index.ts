@@ -32,5 +32,5 @@ export { SourceDecoder } from './replay/stream-decoder.ts';
 export { endOfBranch } from './serve/event-lines.ts';
 export { ServedLog } from './serve/served-log.ts';
 export type { OtherWriters } from './take-over.ts';
-export { type DefinitionChange, definitionChange, FollowedSchema } from './translate/followed-schema.ts';
+export { type DefinitionChange, definitionChange, TrackedSchema } from './translate/followed-schema.ts';
 export { Translator } from './translate/translator.ts';

@@ -10,7 +10,7 @@ import { binlogNotes } from '../sql/index.ts';
 import { orderRecords, type Storage, TransactionError } from '../tikv-lite/index.ts';
 
 const INTERVAL_MS = 5000;
-const DELETED_TOGETHER = 1000;
+const DELETE_BATCH_SIZE = 1000;
 const MAX_DELETION_BYTES = 16 << 20;
 
 /**
@@ -29,8 +29,8 @@ export function startNoteCleanup(
     round: async () => {
       const ts = await readUpTo();
       if (ts === undefined) return;
-      await forgetUpTo(storage, binlogNotes, ts, () => rounds.isClosed);
-      if (storage.isTikv === true) await forgetUpTo(storage, orderRecords, ts, () => rounds.isClosed);
+      await deleteUpTo(storage, binlogNotes, ts, () => rounds.isClosed);
+      if (storage.isTikv === true) await deleteUpTo(storage, orderRecords, ts, () => rounds.isClosed);
     },
     // A transaction error is harmless, and the next round retries. It means that another node was faster, the store is
     // busy, or the snapshot is too old after a long pause.
@@ -44,11 +44,11 @@ export function startNoteCleanup(
 }
 
 /** Deletes the records of a range that are visible at `readUpTo`, all of which are already in the binlog. */
-async function forgetUpTo(storage: Storage, range: KeyRange, readUpTo: Ts, isOver: () => boolean): Promise<void> {
+async function deleteUpTo(storage: Storage, range: KeyRange, readUpTo: Ts, isOver: () => boolean): Promise<void> {
   const scanner = storage.snapshot(readUpTo).scan(range, {});
   try {
     while (!isOver()) {
-      const read = await scanner.next(DELETED_TOGETHER);
+      const read = await scanner.next(DELETE_BATCH_SIZE);
       if (read.length === 0) return;
       const now = await storage.currentTs();
       const left = await storage.snapshot(now).batchGet(read.map(({ key }) => key));

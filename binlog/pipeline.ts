@@ -20,12 +20,12 @@ import {
   binlogStartKey,
   databasesAt,
   gatewayRecords,
-  readSessionKinds,
+  readInternedSettings,
   readSlots,
 } from '../sql/index.ts';
 import {
   type ChangeFeed,
-  ChangesGone,
+  ChangesCollectedError,
   type FeedSubscription,
   type Storage,
   TransactionError,
@@ -59,8 +59,8 @@ export interface PipelineOptions {
  * The changes needed to continue the binlog are unavailable: GC has removed them, or they were made while the binlog
  * was off.
  */
-export class LogOutrun extends Error {
-  override readonly name = 'LogOutrun';
+export class HistoryLostError extends Error {
+  override readonly name = 'HistoryLostError';
   readonly start: BinlogStart;
   /** The last file and the last GTID number that were written. */
   readonly last: { readonly file: number; readonly gtid: bigint };
@@ -97,7 +97,7 @@ export class Pipeline {
     this.ended = new Promise((resolve, reject) => {
       end = (error) => {
         if (error === undefined) resolve();
-        else reject(error instanceof ChangesGone ? new LogOutrun(files, start, error.message) : error);
+        else reject(error instanceof ChangesCollectedError ? new HistoryLostError(files, start, error.message) : error);
       };
     });
     this.#end = end;
@@ -119,7 +119,7 @@ export class Pipeline {
     const { env, storage, temporaryFiles, directory, reserveBytes, logger, name, syncUuid, form, used } = options;
     const startTs = BigInt(start.after) as Ts;
     const slots = (): ReturnType<typeof readSlots> => readSlots(storage);
-    const reaches = (ts: Ts): Promise<boolean> => isRemembered(storage, ts);
+    const reaches = (ts: Ts): Promise<boolean> => hasHistorySince(storage, ts);
     const files = await LogFiles.open({
       ...env,
       logger,
@@ -137,12 +137,13 @@ export class Pipeline {
       ...(name === undefined ? { slots } : {}),
     });
     try {
-      if (start.hasEnded === true) throw new LogOutrun(files, start, 'it was switched off');
+      if (start.hasEnded === true) throw new HistoryLostError(files, start, 'it was switched off');
       const databases = await databasesAt(storage, env.timers, files.resumeAfter);
-      if (databases === undefined) throw new LogOutrun(files, start, 'the schema at that time was garbage collected');
+      if (databases === undefined)
+        throw new HistoryLostError(files, start, 'the schema at that time was garbage collected');
       const translator = new Translator({
         databases: databases.values(),
-        sessionKinds: await readSessionKinds(storage.snapshot(await storage.currentTs())),
+        sessionKinds: await readInternedSettings(storage.snapshot(await storage.currentTs())),
         settings: files.settings,
         temporaryFiles,
         storage,
@@ -180,7 +181,7 @@ export class Pipeline {
 }
 
 /** Returns whether the store still has every change after `ts`. */
-async function isRemembered(storage: Storage, ts: Ts): Promise<boolean> {
+async function hasHistorySince(storage: Storage, ts: Ts): Promise<boolean> {
   try {
     await storage.snapshot(ts).get(binlogStartKey);
     return true;

@@ -5,7 +5,7 @@
 
 import { type Env, within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
-import { BINLOG_IS_HELD_UP } from '../sql/index.ts';
+import { BINLOG_STALLED_TEXT } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import type { Pipeline } from './pipeline.ts';
 import { ServedLog } from './serve/served-log.ts';
@@ -32,5 +32,5 @@ export function servePipeline(pipeline: Pipeline, { env, storage, serverUuid, su
 }
 
 function reasonForLag({ holdUp }: Pipeline): string {
-  return holdUp === undefined ? 'is far behind, or its disk is full' : `${BINLOG_IS_HELD_UP} ${holdUp.cause}`;
+  return holdUp === undefined ? 'is far behind, or its disk is full' : `${BINLOG_STALLED_TEXT} ${holdUp.cause}`;
 }

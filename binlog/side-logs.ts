@@ -8,7 +8,7 @@
 import { NO_TS, pause, type Ts, within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SideLog } from '../sql/index.ts';
-import { LogOutrun, Pipeline, type PipelineOptions } from './pipeline.ts';
+import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_MS, servePipeline } from './serve-pipeline.ts';
 import { type OtherWriters, takeOver } from './take-over.ts';
@@ -66,7 +66,7 @@ class SideNode {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        if (error instanceof LogOutrun && !this.hasLostHistory) {
+        if (error instanceof HistoryLostError && !this.hasLostHistory) {
           this.hasLostHistory = true;
           if (others !== undefined) continue;
         }

@@ -70,7 +70,7 @@ function objectsText({ database, table, as }: ObjectFlags): string {
   return `${table === undefined ? 'DATABASE' : 'TABLE'} ${names}${as === undefined ? '' : ` AS ${nameText(as)}`}`;
 }
 
-async function ask(login: LoginFlags, statements: readonly string[]): Promise<void> {
+async function runStatements(login: LoginFlags, statements: readonly string[]): Promise<void> {
   const { runShell } = await import('./shell/shell.ts');
   const execute = statements.join('; ');
   process.exitCode = await runShell({ ...login, database: undefined, execute });
@@ -88,14 +88,14 @@ export function addBackupCommands(program: Command): void {
     .option('--key-file <file>', 'encrypt the backup with the key in this file on the server')
     .option('--rate-limit <MB/s>', 'the maximum backup speed', positive)
     .action(async (target: string | undefined, flags: BackupFlags) => {
-      if (target === undefined) return ask(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
+      if (target === undefined) return runStatements(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
       const { urlFor } = await import('./backup-targets.ts');
       const url = quoteShownString(urlFor(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
       const copy = `BACKUP ${objectsText(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
       if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS);
-      await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
+      await runStatements(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
     });
 
   withLoginFlags(
@@ -119,7 +119,7 @@ export function addBackupCommands(program: Command): void {
       const option = until === undefined ? '' : ` ${name} = ${quoteShownString(until)}`;
       const { urlFor } = await import('./backup-targets.ts');
       const restore = `RESTORE ${objectsText(server)} FROM ${quoteShownString(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
-      await ask(server, objects.length === 0 && until === undefined ? [restore] : [restore, 'SHOW WARNINGS']);
+      await runStatements(server, objects.length === 0 && until === undefined ? [restore] : [restore, 'SHOW WARNINGS']);
     });
 
   program

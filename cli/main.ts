@@ -53,7 +53,7 @@ function run(command: ServerCommand, flags: CommonFlags, config: Config, open: O
 }
 
 /** If the action fails, prints the reason as one sentence and exits. */
-async function orExplain(action: () => Promise<void>): Promise<void> {
+async function withErrorReport(action: () => Promise<void>): Promise<void> {
   try {
     await action();
   } catch (error) {
@@ -76,7 +76,7 @@ function role(name: ServerCommand, description: string): Command {
 
 role('start', 'run a complete database server, alone or as a node of a cluster').action(async (given: StartFlags) => {
   const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
-  await orExplain(async () => {
+  await withErrorReport(async () => {
     const config = configOf('start', flags);
     checkNodeSettings(config, flags);
     if (config.node.addr !== '') return run('start', flags, config, (await import('./node/node.ts')).openNode);
@@ -89,27 +89,27 @@ role('start', 'run a complete database server, alone or as a node of a cluster')
 });
 
 role('pd', 'run a member of the placement driver (PD) of a cluster').action((flags: CommonFlags) =>
-  orExplain(async () => run('pd', flags, configOf('pd', flags), (await import('./roles/pd.ts')).openPdRole)),
+  withErrorReport(async () => run('pd', flags, configOf('pd', flags), (await import('./roles/pd.ts')).openPdRole)),
 );
 
 role('store', 'run a storage node of a cluster').action((flags: CommonFlags) =>
-  orExplain(async () =>
+  withErrorReport(async () =>
     run('store', flags, configOf('store', flags), (await import('./roles/store.ts')).openStoreRole),
   ),
 );
 
 role('sql', 'run a MySQL gateway of a cluster').action((flags: CommonFlags) =>
-  orExplain(async () => run('sql', flags, configOf('sql', flags), (await import('./roles/sql.ts')).openSqlRole)),
+  withErrorReport(async () => run('sql', flags, configOf('sql', flags), (await import('./roles/sql.ts')).openSqlRole)),
 );
 
 role('binlog', 'run a node that writes the binary log of a cluster').action((flags: CommonFlags) =>
-  orExplain(async () =>
+  withErrorReport(async () =>
     run('binlog', flags, configOf('binlog', flags), (await import('./roles/binlog.ts')).openBinlogRole),
   ),
 );
 
 role('columnar', 'run a node that holds columnar replicas for a cluster').action((flags: CommonFlags) =>
-  orExplain(async () =>
+  withErrorReport(async () =>
     run('columnar', flags, configOf('columnar', flags), (await import('./roles/columnar.ts')).openColumnarRole),
   ),
 );
@@ -119,7 +119,7 @@ const ctl = withConfigFlags(program.command('ctl'), 'ctl')
   .option('--json', 'print the result as JSON');
 addCtlCommands(ctl, async (question) => {
   const flags = ctl.opts<CommonFlags>();
-  await orExplain(async () => {
+  await withErrorReport(async () => {
     const { askPd } = await import('./ctl/pd-request.ts');
     await askPd(configOf('ctl', flags), question, flags.json === true);
   });
@@ -153,10 +153,10 @@ program
   .option('--json', 'print one JSON line for each process, then {"ready":true}')
   .action(async (flags: PlaygroundFlags) => {
     const { Playground } = await import('./playground/playground.ts');
-    await orExplain(() => new Playground(flags).run(playgroundConfig(flags)));
+    await withErrorReport(() => new Playground(flags).run(playgroundConfig(flags)));
   });
 
-addCertCommands(program, orExplain);
+addCertCommands(program, withErrorReport);
 addBackupCommands(program);
 addImportCommand(program);
 addExportCommand(program);

@@ -13,7 +13,7 @@ import {
   MIN_SERVER_BUDGET_MB,
   memoryShares,
   planMemory,
-  YOUNG_BYTES,
+  YOUNG_GENERATION_BYTES,
 } from '../base/index.ts';
 import type { Config, ServerCommand } from './config.ts';
 
@@ -99,7 +99,7 @@ export function memorySettings(command: ServerCommand, config: Config, machine: 
     );
   // Node limits the heap to half of a container. A configured budget gets the same last defense against what no
   // tracker counts.
-  const halfBytes = Math.max(plan.parts.heap, budgetMb / 2) * MEGABYTE + YOUNG_BYTES;
+  const halfBytes = Math.max(plan.parts.heap, budgetMb / 2) * MEGABYTE + YOUNG_GENERATION_BYTES;
   const isConfigured = config.limits['memory-budget-mb'] > 0;
   const heapLimitBytes = isConfigured ? Math.min(machine.heapLimitBytes, halfBytes) : machine.heapLimitBytes;
   const memory = new MemoryBudget({ ...machine, heapLimitBytes }, plan, { isWholeProcess: true });

@@ -128,7 +128,7 @@ function proxyProtocolOf({ 'proxy-protocol': settings }: Config): ProxyProtocolO
   return { networks, isHeaderOptional: fallbackable, headerTimeoutMs: timeoutSeconds * SECOND_MS };
 }
 
-function alone(own: () => OwnMember): ClusterMembers {
+function singleServerMembers(own: () => OwnMember): ClusterMembers {
   return { own: (request) => ownReport(own(), request), others: async () => [] };
 }
 
@@ -138,7 +138,7 @@ async function openLayer(
   options: SqlFrontEndOptions,
   history: MetricHistory,
 ): Promise<SqlLayer> {
-  const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = alone } = options;
+  const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = singleServerMembers } = options;
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
   const { advertisedHost: host = config.server.host, moreTables = [] } = options;
   // Other gateways can ask for a report while the layer is still opening.

@@ -20,7 +20,7 @@ async function readText(disk: Disk, path: string): Promise<string | undefined> {
   return bytes === undefined ? undefined : Buffer.from(bytes).toString('utf8');
 }
 
-export function belongTogether(key: string, certificate: string): boolean {
+export function keyMatchesCertificate(key: string, certificate: string): boolean {
   try {
     return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
   } catch (error) {
@@ -65,7 +65,7 @@ export async function certificateIn(
   const [key, certificate] = await Promise.all([readText(disk, keyPath), readText(disk, certificatePath)]);
   const authority = await authorityIn(disk, join(directory, AUTHORITY_FILE));
   if (key !== undefined && certificate !== undefined) {
-    if (belongTogether(key, certificate)) return async () => ({ key, certificate, authority });
+    if (keyMatchesCertificate(key, certificate)) return async () => ({ key, certificate, authority });
     throw new ConfigError(
       `${keyPath} and ${certificatePath} are damaged or do not match; remove both to generate new ones at the next start`,
     );

@@ -9,9 +9,9 @@ import {
   type CommittedTransaction,
   type DefinitionChange,
   definitionChange,
-  FollowedSchema,
   isReplicated,
   type KeyChange,
+  TrackedSchema,
   TransactionMerge,
 } from '../binlog/index.ts';
 import {
@@ -51,14 +51,14 @@ export interface ChangesOptions {
 const MAX_BYTES = 16 << 20;
 const TOKEN = /^(\d+)-(\d+)-(\d+)$/;
 
-interface Place {
+interface ChangePosition {
   readonly commitTs: Ts;
   readonly startTs: Ts;
   /** The number of the transaction's changes that were already delivered. */
   readonly count: number;
 }
 
-function placeOf(token: ChangeToken): Place {
+function parseToken(token: ChangeToken): ChangePosition {
   const [, commitTs, startTs, count] = TOKEN.exec(token) ?? [];
   if (commitTs === undefined) throw new TypeError(`${token} is not a valid change token`);
   return { commitTs: BigInt(commitTs) as Ts, startTs: BigInt(startTs ?? 0) as Ts, count: Number(count) };
@@ -66,16 +66,16 @@ function placeOf(token: ChangeToken): Place {
 
 /** A signal that wakes the waiter. If there is none, the next wait returns immediately. */
 class Signal {
-  #ring: () => void = () => undefined;
-  #rung = new Promise<void>((resolve) => (this.#ring = resolve));
+  #resolve: () => void = () => undefined;
+  #signaled = new Promise<void>((resolve) => (this.#resolve = resolve));
 
   ring(): void {
-    this.#ring();
+    this.#resolve();
   }
 
   async next(): Promise<void> {
-    await this.#rung;
-    this.#rung = new Promise((resolve) => (this.#ring = resolve));
+    await this.#signaled;
+    this.#signaled = new Promise((resolve) => (this.#resolve = resolve));
   }
 }
 
@@ -85,14 +85,14 @@ class Signal {
  */
 export async function* changesOf(
   { storage, feed }: Pick<Instance, 'storage' | 'feed'>,
-  { zone, from, closed }: { readonly zone: TimeZone; readonly from: Place; readonly closed: Promise<void> },
+  { zone, from, closed }: { readonly zone: TimeZone; readonly from: ChangePosition; readonly closed: Promise<void> },
 ): AsyncGenerator<Change> {
   // Changes with the token's own commit timestamp are read again, and those already delivered are skipped.
   const after = (from.commitTs - 1n) as Ts;
   const databases = await databasesAt(storage, unfakedTimers, after);
   if (databases === undefined)
     throw new Error('cannot resume from this token: the changes after it are not kept any more');
-  const schema = new FollowedSchema(databases.values());
+  const schema = new TrackedSchema(databases.values());
   const files = new TemporaryFiles(realEnv.disk, {
     directory: join(realEnv.host.temporaryDirectory, `shoal-changes-${process.pid}-${from.commitTs}`),
     quotaBytes: Number.MAX_SAFE_INTEGER,
@@ -144,9 +144,9 @@ export async function* changesOf(
 
 async function* changesIn(
   transaction: CommittedTransaction,
-  schema: FollowedSchema,
+  schema: TrackedSchema,
   zone: TimeZone,
-  from: Place,
+  from: ChangePosition,
 ): AsyncGenerator<Change> {
   const { commitTs, startTs } = transaction;
   const isKnown = commitTs === from.commitTs && startTs === from.startTs;
@@ -171,7 +171,7 @@ async function* changesIn(
 /** Returns undefined if the key is not a table row or its value did not change. */
 function changeOf(
   { key, before, after }: KeyChange,
-  schema: FollowedSchema,
+  schema: TrackedSchema,
   zone: TimeZone,
 ): Omit<Change, 'transaction' | 'token'> | undefined {
   const tableId = isRecordKey(key) ? tableIdOfKey(key) : undefined;
@@ -224,8 +224,11 @@ class RowReader {
 }
 
 /** @internal */
-export async function startOf({ storage }: Pick<Instance, 'storage'>, { from }: ChangesOptions): Promise<Place> {
-  if (from !== undefined) return placeOf(from);
+export async function startOf(
+  { storage }: Pick<Instance, 'storage'>,
+  { from }: ChangesOptions,
+): Promise<ChangePosition> {
+  if (from !== undefined) return parseToken(from);
   const now = await storage.currentTs();
   return { commitTs: (now + 1n) as Ts, startTs: 0n as Ts, count: 0 };
 }

@@ -95,7 +95,7 @@ class KeepAlive {
   readonly #timer = setInterval(() => undefined, FOREVER_MS).unref();
   #waiting = 0;
   #isHeld = false;
-  #isLettingGo = false;
+  #isReleasing = false;
 
   async during<T>(work: ValueOrPromise<T>): Promise<T> {
     this.#waiting++;
@@ -106,14 +106,14 @@ class KeepAlive {
     try {
       return await work;
     } finally {
-      if (--this.#waiting === 0 && !this.#isLettingGo) this.#letGoSoon();
+      if (--this.#waiting === 0 && !this.#isReleasing) this.#scheduleRelease();
     }
   }
 
-  #letGoSoon(): void {
-    this.#isLettingGo = true;
+  #scheduleRelease(): void {
+    this.#isReleasing = true;
     setImmediate(() => {
-      this.#isLettingGo = false;
+      this.#isReleasing = false;
       if (this.#waiting > 0) return;
       this.#isHeld = false;
       this.#timer.unref();

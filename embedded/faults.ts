@@ -23,14 +23,14 @@ export interface FaultOptions {
   readonly times?: number;
 }
 
-interface Planned {
+interface PlannedFault {
   readonly fault: Fault;
   readonly on: RegExp | undefined;
   times: number;
 }
 
 export class Faults {
-  #planned: Planned[] = [];
+  #planned: PlannedFault[] = [];
   #commitDelayMs = 0;
 
   /** Schedules a fault. */

@@ -107,7 +107,7 @@ export async function openInstance(options: InstanceOptions): Promise<Instance> 
 }
 
 /** The script of the worker thread for columnar replicas. */
-const COPIES_SCRIPT = 'helper.js';
+const COLUMNAR_SCRIPT = 'helper.js';
 
 /** A browser's spill files are in memory, outside the JavaScript heap. */
 const SPILL_QUOTA_BYTES = runtime === 'browser' ? 1 << 30 : Number.MAX_SAFE_INTEGER;
@@ -225,7 +225,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
           : {
               feed,
               processes: packageThreads,
-              script: COPIES_SCRIPT,
+              script: COLUMNAR_SCRIPT,
               heapMegabytes: memory.plan.columnarHeapMb,
               copiesMegabytes: memory.plan.parts.columnarData,
               temporaryDirectory: aside,

@@ -49,8 +49,8 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
 
   const run = (text: () => string, statement: () => ValueOrPromise<void>): ValueOrPromise<void> => {
     const pause = hostProgram.yieldIfDue();
-    if (pause !== undefined) return awaited(pause.then(() => run(text, statement)));
-    return awaited(faults.isPlanned ? runFaulty(text(), statement) : statement());
+    if (pause !== undefined) return withKeepAlive(pause.then(() => run(text, statement)));
+    return withKeepAlive(faults.isPlanned ? runFaulty(text(), statement) : statement());
   };
 
   const runFaulty = async (text: string, statement: () => ValueOrPromise<void>): Promise<void> => {
@@ -75,7 +75,7 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
       texts.set(known.statementId, text);
       return known;
     };
-    return isPromise(info) ? awaited(info.then(remember)) : remember(info);
+    return isPromise(info) ? withKeepAlive(info.then(remember)) : remember(info);
   };
   session.execute = (id, values, writer) =>
     run(
@@ -88,11 +88,11 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
   };
   session.reset = () => {
     texts.clear();
-    return awaited(reset());
+    return withKeepAlive(reset());
   };
   return session;
 }
 
-function awaited<T>(answer: ValueOrPromise<T>): ValueOrPromise<T> {
+function withKeepAlive<T>(answer: ValueOrPromise<T>): ValueOrPromise<T> {
   return isPromise(answer) ? keepAlive.during(answer) : answer;
 }

@@ -13,14 +13,14 @@ import { unfakedTimers } from './environment.ts';
 import { Snapshot } from './snapshot.ts';
 import { filesOf } from './watched-files.ts';
 
-const LOOK_EVERY_MS = 20;
+const POLL_MS = 20;
 /** The maximum number of cached snapshots. The oldest is removed when another is added. */
-const MAX_KEPT = 50;
-const ENDING = '.snapshot';
+const MAX_CACHED_SNAPSHOTS = 50;
+const EXTENSION = '.snapshot';
 /**
  * Marks a cache key whose call site has created several setups. They cannot be distinguished, so they are never cached.
  */
-const AMBIGUOUS_ENDING = '.ambiguous';
+const AMBIGUOUS_EXTENSION = '.ambiguous';
 
 export interface Setup {
   readonly run: () => Promise<Snapshot>;
@@ -53,15 +53,15 @@ async function prepare(recipe: Recipe): Promise<Snapshot> {
   await mkdir(directory, { recursive: true });
   const base = join(directory, await nameOf(recipe));
   // The marker protects later runs that reach only one of the calls, for example because of a test filter.
-  if ((calls.get(recipe.identity) ?? 0) > 1) await writeFile(`${base}${AMBIGUOUS_ENDING}`, '');
-  if (existsSync(`${base}${AMBIGUOUS_ENDING}`)) return recipe.run();
-  const path = `${base}${ENDING}`;
+  if ((calls.get(recipe.identity) ?? 0) > 1) await writeFile(`${base}${AMBIGUOUS_EXTENSION}`, '');
+  if (existsSync(`${base}${AMBIGUOUS_EXTENSION}`)) return recipe.run();
+  const path = `${base}${EXTENSION}`;
   for (;;) {
     const known = await load(path);
     if (known !== undefined) return known;
     const lock = await tryLock(`${path}.lock`);
     if (lock === undefined) {
-      await pause(unfakedTimers, LOOK_EVERY_MS);
+      await pause(unfakedTimers, POLL_MS);
       continue;
     }
     try {
@@ -76,7 +76,7 @@ async function prepare(recipe: Recipe): Promise<Snapshot> {
 async function make(recipe: Recipe, path: string): Promise<Snapshot> {
   const snapshot = await recipe.run();
   await snapshot.save(path);
-  await forgetOld(join(path, '..'));
+  await evictOldSnapshots(join(path, '..'));
   return snapshot;
 }
 
@@ -115,14 +115,16 @@ async function nameOf({ identity, callers = [], files }: Recipe): Promise<string
   return hash.digest('hex').slice(0, 32);
 }
 
-async function forgetOld(directory: string): Promise<void> {
-  const names = (await readdir(directory)).filter((name) => name.endsWith(ENDING) || name.endsWith(AMBIGUOUS_ENDING));
+async function evictOldSnapshots(directory: string): Promise<void> {
+  const names = (await readdir(directory)).filter(
+    (name) => name.endsWith(EXTENSION) || name.endsWith(AMBIGUOUS_EXTENSION),
+  );
   const aged = await Promise.all(
     names.map(async (name) => ({
       name,
       usedMs: (await stat(join(directory, name)).catch(reportIfBug))?.mtimeMs ?? 0,
     })),
   );
-  const old = aged.sort((a, b) => b.usedMs - a.usedMs).slice(MAX_KEPT);
+  const old = aged.sort((a, b) => b.usedMs - a.usedMs).slice(MAX_CACHED_SNAPSHOTS);
   for (const { name } of old) await rm(join(directory, name), { force: true });
 }

@@ -77,7 +77,7 @@ export class Shoal extends Statements implements AsyncDisposable {
       instanceOptions(settings, dataDir ?? source?.data.copy() ?? new MemoryEngine()),
     );
     try {
-      const main = await enter(instance, settings);
+      const main = await openMainConnection(instance, settings);
       const origin = from ?? (dataDir === undefined ? snapshotOf(await instance.copy(), { database }) : undefined);
       return new Shoal(settings, instance, main, origin);
     } catch (error) {
@@ -235,7 +235,7 @@ export class Shoal extends Statements implements AsyncDisposable {
       await before.close();
     }
     const instance = await openInstance(instanceOptions(this.#settings, dataDir ?? data.copy()));
-    this.#main = await enter(instance, this.#settings);
+    this.#main = await openMainConnection(instance, this.#settings);
     this.#instance = instance;
     this.#idle = [];
     if (dataDir !== undefined) return;
@@ -298,7 +298,7 @@ function instanceOptions(settings: Settings, place: InstanceOptions['place']): I
 }
 
 /** Opens the connection of `query` and `run`, after creating the default database if necessary. */
-async function enter(instance: Instance, { database, zone }: Settings): Promise<Connection> {
+async function openMainConnection(instance: Instance, { database, zone }: Settings): Promise<Connection> {
   const { catalog } = instance.sql;
   if (!catalog.snapshot().hasDatabase(database)) {
     const first = await Connection.open(instance, { database: undefined, zone });

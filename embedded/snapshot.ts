@@ -103,15 +103,16 @@ export function openedSnapshot(snapshot: Snapshot): Opened {
 async function encode({ data, settings }: Opened): Promise<Uint8Array> {
   const pairs = data.scan(FULL_SCAN, Number.MAX_SAFE_INTEGER, false);
   const contents: Contents = { ...settings, pairs: pairs.length };
-  const parts: Uint8Array[] = [...sized(Buffer.from(JSON.stringify(contents)))];
-  for (const { key, value } of pairs) parts.push(...sized(Buffer.from(key, 'latin1')), ...sized(value));
+  const parts: Uint8Array[] = [...lengthPrefixed(Buffer.from(JSON.stringify(contents)))];
+  for (const { key, value } of pairs)
+    parts.push(...lengthPrefixed(Buffer.from(key, 'latin1')), ...lengthPrefixed(value));
   const header = Buffer.alloc(HEADER_BYTES);
   header.write(MAGIC, 'latin1');
   header.writeUInt32LE(FORMAT, MAGIC.length);
   return Buffer.concat([header, await promisify(deflateRaw)(Buffer.concat(parts), COMPRESSION)]);
 }
 
-function sized(bytes: Uint8Array): readonly Uint8Array[] {
+function lengthPrefixed(bytes: Uint8Array): readonly Uint8Array[] {
   const size = Buffer.alloc(4);
   size.writeUInt32LE(bytes.byteLength);
   return [size, bytes];

@@ -8,7 +8,7 @@ import { Duplex } from 'node:stream';
 class End extends Duplex {
   other: End | undefined;
   /** The callback of the pending write, which is called when this end reads again. */
-  #goOn: (() => void) | undefined;
+  #resumeWriter: (() => void) | undefined;
 
   constructor() {
     super({ allowHalfOpen: false });
@@ -24,8 +24,8 @@ class End extends Duplex {
   }
 
   override _read(): void {
-    const goOn = this.#goOn;
-    this.#goOn = undefined;
+    const goOn = this.#resumeWriter;
+    this.#resumeWriter = undefined;
     goOn?.();
   }
 
@@ -54,7 +54,7 @@ class End extends Duplex {
   /** Copies the chunk, because the writer may reuse its buffer after `done`. */
   #take(chunk: Uint8Array, done: () => void): void {
     if (this.push(Buffer.from(chunk))) done();
-    else this.#goOn = done;
+    else this.#resumeWriter = done;
   }
 }
 

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
-const WILD = /[*?]/;
+const WILDCARD = /[*?]/;
 
 /**
  * Returns the sorted paths, with forward slashes. Throws if an entry matches nothing, because a typo would otherwise go
@@ -17,38 +17,38 @@ export function filesOf(names: readonly string[]): readonly string[] {
 }
 
 function filesOfOne(name: string): readonly string[] {
-  const found = WILD.test(name) ? fitting(name) : existsSync(name) ? below(name) : [];
+  const found = WILDCARD.test(name) ? filesMatching(name) : existsSync(name) ? filesUnder(name) : [];
   if (found.length === 0) throw new Error(`${name}: no such file`);
   return found;
 }
 
-function below(path: string): readonly string[] {
+function filesUnder(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
   return readdirSync(path, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).split(sep).join('/'));
 }
 
-function fitting(pattern: string): readonly string[] {
+function filesMatching(pattern: string): readonly string[] {
   const parts = pattern.split('/');
   const fixed =
     parts
       .slice(
         0,
-        parts.findIndex((part) => WILD.test(part)),
+        parts.findIndex((part) => WILDCARD.test(part)),
       )
       .join('/') || (pattern.startsWith('/') ? '/' : '.');
   const expression = new RegExp(
     `^${pattern
       .replace(/^\.\//, '')
       .split(/(\*\*\/|\*\*|\*|\?)/)
-      .map(piece)
+      .map(globPartToRegex)
       .join('')}$`,
   );
-  return existsSync(fixed) ? below(fixed).filter((path) => expression.test(path)) : [];
+  return existsSync(fixed) ? filesUnder(fixed).filter((path) => expression.test(path)) : [];
 }
 
-function piece(text: string): string {
+function globPartToRegex(text: string): string {
   switch (text) {
     case '**/':
       return '(?:.*/)?';

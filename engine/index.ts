@@ -128,8 +128,8 @@ export {
   countWarnings,
   deriveEvaluation,
   type EvaluationChanges,
-  ignoring,
-  strictly,
+  withIgnore,
+  withStrictMode,
 } from './expression/derived-evaluation.ts';
 export { divisionByZero, reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
@@ -212,12 +212,12 @@ export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePart }
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
-export { Pace, Paced } from './operator/pace.ts';
+export { TimeSlicedOperator, TimeSlicer } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
 export { drain, forEachSequentially, pull } from './operator/pull.ts';
 export { RecursiveUnion, type RecursiveUnionOptions } from './operator/recursive-union.ts';
 export { RowBound } from './operator/row-bound.ts';
-export { type HoldingContext, SpillableRowBuffer } from './operator/row-buffer.ts';
+export { type BufferContext, SpillableRowBuffer } from './operator/row-buffer.ts';
 export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';

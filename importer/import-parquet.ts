@@ -6,7 +6,7 @@ import { columnNames } from './columns/names.ts';
 import { declarations, type NamedType } from './columns/plan.ts';
 import { fileChunks } from './formats/text.ts';
 import type { Imported } from './import-rows.ts';
-import { ImportError, type Reading, shown } from './reading.ts';
+import { ImportError, type ReadContext, shown } from './reading.ts';
 import type { Loaded, Target } from './target.ts';
 
 /** A key needs a type of limited length. */
@@ -31,7 +31,11 @@ async function withImportErrors<T>(work: Promise<T>): Promise<T> {
 }
 
 /** Reads the rows as the server would, in order to find damaged pages and values that would be changed. */
-async function dryRun(source: ParquetSource, columns: readonly NamedType[], { settings }: Reading): Promise<Loaded> {
+async function dryRun(
+  source: ParquetSource,
+  columns: readonly NamedType[],
+  { settings }: ReadContext,
+): Promise<Loaded> {
   const targetOf = ({ type }: NamedType): FieldType | undefined =>
     /^json/i.test(type) ? fieldTypes.json() : /^time\b/i.test(type) ? fieldTypes.time(6) : undefined;
   await source.convertFor(columns.map(targetOf), UTC);
@@ -44,7 +48,7 @@ async function dryRun(source: ParquetSource, columns: readonly NamedType[], { se
   return { rowCount, warnings: source.warnings.map(({ message }) => `${message}.`) };
 }
 
-export async function importParquet(reading: Reading, target: Target): Promise<Imported> {
+export async function importParquet(reading: ReadContext, target: Target): Promise<Imported> {
   const { settings } = reading;
   const source = await withImportErrors(ParquetSource.open(reading.name, reading.file));
   const types = await withImportErrors(source.sqlTypes());

@@ -10,7 +10,15 @@ import { type Plan, planOf } from './columns/plan.ts';
 import { Profile } from './columns/profile.ts';
 import { rowsOf } from './formats/detect.ts';
 import { SAMPLE_CHARACTERS } from './limits.ts';
-import { type Batches, ImportError, isFreeText, newReading, type Reading, type Row, textOf } from './reading.ts';
+import {
+  type Batches,
+  ImportError,
+  isFreeText,
+  newReadContext,
+  type ReadContext,
+  type Row,
+  textOf,
+} from './reading.ts';
 import type { Target } from './target.ts';
 
 type RowFormat = Exclude<ImportFormat, 'parquet'>;
@@ -23,7 +31,7 @@ class PlanChanged extends Error {}
 
 /** One pass over the rows, which profiles them as they are read. */
 class Scan {
-  readonly reading: Reading;
+  readonly reading: ReadContext;
   readonly profiles: Profile[];
   rowCount = 0;
   /** The size of the values that have been read. */
@@ -32,7 +40,7 @@ class Scan {
   readonly #nulls: readonly string[];
 
   /** A second pass continues the profiles of the first, so it also notices if the file has changed. */
-  constructor(reading: Reading, format: RowFormat, profiles: Profile[] = []) {
+  constructor(reading: ReadContext, format: RowFormat, profiles: Profile[] = []) {
     this.reading = reading;
     this.profiles = profiles;
     this.#batches = rowsOf(reading, format);
@@ -100,7 +108,7 @@ export class RowImport {
   readonly #format: RowFormat;
   readonly #first: Scan;
 
-  constructor(reading: Reading, format: RowFormat, target: Target) {
+  constructor(reading: ReadContext, format: RowFormat, target: Target) {
     this.#target = target;
     this.#format = format;
     this.#first = new Scan(reading, format);
@@ -152,7 +160,7 @@ export class RowImport {
 
   async #loadAgain(plan: Plan): Promise<readonly string[]> {
     const { reading, profiles } = this.#first;
-    const scan = new Scan(newReading(reading, reading.settings), this.#format, profiles);
+    const scan = new Scan(newReadContext(reading, reading.settings), this.#format, profiles);
     try {
       return await this.#load(plan, scan, []);
     } catch (error) {
@@ -187,7 +195,7 @@ export class RowImport {
     if (message === undefined) return error;
     const { reading } = this.#first;
     let rest = Number(row) - 1;
-    for await (const rows of rowsOf(newReading(reading, reading.settings), this.#format)) {
+    for await (const rows of rowsOf(newReadContext(reading, reading.settings), this.#format)) {
       if (rest < rows.length) return new ImportError(message, rows[rest]?.line);
       rest -= rows.length;
     }

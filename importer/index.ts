@@ -7,7 +7,7 @@ import { tableNameOf } from './columns/names.ts';
 import { EXTENSION, formatOf } from './formats/detect.ts';
 import { RowImport } from './import-rows.ts';
 import { checkOptionsApply, settingsOf } from './options.ts';
-import { ImportError, type Input, newReading, type Settings } from './reading.ts';
+import { ImportError, type Input, newReadContext, type Settings } from './reading.ts';
 import { type ImportConnection, Target } from './target.ts';
 
 export { OPTION_NAMES } from './options.ts';
@@ -44,9 +44,9 @@ export async function importFile(
   const settings = settingsOf(options, spell);
   const input = await open(source);
   try {
-    const format = await formatOf(newReading(input, settings));
+    const format = await formatOf(newReadContext(input, settings));
     checkOptionsApply(settings, format);
-    const reading = newReading(input, settings);
+    const reading = newReadContext(input, settings);
     const target = await Target.open(
       connection,
       settings.table ?? tableNameOf(input.name.replace(EXTENSION, ''), reading),

@@ -56,20 +56,20 @@ const RULES: Readonly<Record<keyof ImportOptions, Rule>> = {
 
 export const OPTION_NAMES = Object.keys(RULES) as readonly (keyof ImportOptions)[];
 
-const GRID = ['csv', 'tsv', 'xlsx'];
-const INFERRED = [...GRID, 'json', 'jsonl'];
+const TABULAR_FORMATS = ['csv', 'tsv', 'xlsx'];
+const INFERRED = [...TABULAR_FORMATS, 'json', 'jsonl'];
 /** The formats for the options that do not apply to all. */
 const FORMATS: Readonly<Partial<Record<keyof ImportOptions, readonly string[]>>> = {
   encoding: ['csv', 'tsv', 'json', 'jsonl'],
   separator: ['csv', 'tsv'],
   quote: ['csv', 'tsv'],
-  header: GRID,
-  skip: GRID,
-  skipFirst: GRID,
-  skipLast: GRID,
+  header: TABULAR_FORMATS,
+  skip: TABULAR_FORMATS,
+  skipFirst: TABULAR_FORMATS,
+  skipLast: TABULAR_FORMATS,
   null: INFERRED,
   dateOrder: INFERRED,
-  decimal: GRID,
+  decimal: TABULAR_FORMATS,
   sheet: ['xlsx'],
   records: ['json'],
 };

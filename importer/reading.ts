@@ -28,7 +28,7 @@ export interface Input {
 }
 
 /** One pass over the file. The readers record here what they find. */
-export interface Reading extends Input {
+export interface ReadContext extends Input {
   readonly settings: Settings;
   readonly notes: Set<string>;
   readonly detected: { -readonly [Key in 'encoding' | 'separator' | 'header' | 'sheet']?: ImportResult[Key] & {} };
@@ -84,6 +84,6 @@ export function countLines(text: string, from = 0, to = text.length, lineEnd = '
   return count;
 }
 
-export function newReading({ name, file }: Input, settings: Settings): Reading {
+export function newReadContext({ name, file }: Input, settings: Settings): ReadContext {
   return { name, file, settings, notes: new Set(), detected: {}, names: [], share: 0 };
 }

@@ -14,8 +14,14 @@ import { createPrograms, createTables, dropDatabases, dropPrograms } from './tar
 import { compareSystemZones, zonedColumns } from './time-zones.ts';
 
 /** Without these privileges, the source would hide some objects without an error. */
-const TO_SEE_ALL = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
-const SOURCE_PRIVILEGES = [...TO_SEE_ALL, 'RELOAD', 'LOCK TABLES', 'REPLICATION SLAVE', 'REPLICATION CLIENT'];
+const SCHEMA_READ_PRIVILEGES = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
+const SOURCE_PRIVILEGES = [
+  ...SCHEMA_READ_PRIVILEGES,
+  'RELOAD',
+  'LOCK TABLES',
+  'REPLICATION SLAVE',
+  'REPLICATION CLIENT',
+];
 const MARIADB_NAMES: Readonly<Record<string, string>> = { 'BINLOG MONITOR': 'REPLICATION CLIENT' };
 /** Settings that change what the statements of an application do. */
 const COMPARED_SETTINGS = ['sql_mode', 'time_zone', 'transaction_isolation', 'lower_case_table_names'];

@@ -27,7 +27,7 @@ import { checksum } from './table-copy.ts';
 
 const MAX_LISTED = 50;
 /** The errors of a target that has applied DDL since its snapshot. */
-const CHANGED = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.unknownColumn];
+const SCHEMA_CHANGE_ERRNOS = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.unknownColumn];
 
 interface Comparison {
   /** The tables that have been compared, with the source's row count. */
@@ -42,7 +42,7 @@ async function differsOnlyInVirtualColumns(source: Connection, target: Connectio
   if (stored.columns.length === 0 || stored.columns.length === table.columns.length) return false;
   const [theirs, ours] = await Promise.all([
     checksum(source, stored),
-    unlessErrno(checksum(target, stored), ...CHANGED),
+    unlessErrno(checksum(target, stored), ...SCHEMA_CHANGE_ERRNOS),
   ]);
   return theirs.rows === ours?.rows && theirs.sum === ours.sum;
 }
@@ -54,7 +54,10 @@ async function compareTable(
   table: Table,
   comparison: Comparison,
 ): Promise<void> {
-  const [theirs, ours] = await Promise.all([checksum(source, table), unlessErrno(checksum(target, table), ...CHANGED)]);
+  const [theirs, ours] = await Promise.all([
+    checksum(source, table),
+    unlessErrno(checksum(target, table), ...SCHEMA_CHANGE_ERRNOS),
+  ]);
   if (ours === undefined) return;
   comparison.compared.set(plainName(table), theirs.rows);
   if (theirs.rows === ours.rows && theirs.sum === ours.sum) return;

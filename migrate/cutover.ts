@@ -14,10 +14,10 @@ import { describePosition, type Position, readPosition } from './snapshot.ts';
 import { sqlName } from './sql-text.ts';
 import { dropState } from './state.ts';
 import { raiseCounters } from './target-schema.ts';
-import { prepareWayBack } from './way-back.ts';
+import { prepareFailback } from './way-back.ts';
 
 /** A source that is not read-only must write nothing for this long. */
-const QUIET_MS = 3000;
+const NO_WRITES_WAIT_MS = 3000;
 
 /** Throws if the source has committed anything since `before`. */
 async function requireNoWrites(migration: Migration, before: Position): Promise<void> {
@@ -38,7 +38,7 @@ async function finishReplication(migration: Migration, allowsWrites: boolean): P
   await restartChannel(migration);
   const position = await readPosition(source);
   if (!allowsWrites && (await source.variables('super_read_only'))['super_read_only'] !== 'ON') {
-    await pause(env.timers, QUIET_MS);
+    await pause(env.timers, NO_WRITES_WAIT_MS);
     await requireNoWrites(migration, position);
     progress.warn('the source still accepts writes; whatever it commits after the cutover will not reach Shoal');
   }
@@ -68,7 +68,7 @@ export async function cutOver(migration: Migration, targetLogin: Login, allowsWr
   await removeChannel(target);
   await raiseCounters(target, (await readSchema(source, state.selection)).tables);
   const events = await alterEnabledEvents(migration);
-  const statements = await prepareWayBack(migration, targetLogin, events);
+  const statements = await prepareFailback(migration, targetLogin, events);
   for (const alter of events) await target.run(`${alter} ENABLE`);
   progress.line(
     `Stopped replication and enabled ${counted(events.length, 'event')}. Applications can now write to Shoal.`,

@@ -66,16 +66,26 @@ export function problemWith(object: ObjectName, reason: string): Problem {
 }
 
 const COUNTER = /(\n\)[^\n']*?) AUTO_INCREMENT=(\d+)/;
-const GONE = [ERRNO.badDatabase, ERRNO.noSuchTable, ERRNO.noSuchRoutine, ERRNO.noSuchTrigger, ERRNO.noSuchEvent];
+const NOT_FOUND_ERRNOS = [
+  ERRNO.badDatabase,
+  ERRNO.noSuchTable,
+  ERRNO.noSuchRoutine,
+  ERRNO.noSuchTrigger,
+  ERRNO.noSuchEvent,
+];
 
 type ShownSettings = Readonly<Record<string, number> & { character_set_client: number }>;
 
 /** The result columns of SHOW CREATE: the statement, and the session variables that belong to it. */
-const SHOWN: Readonly<Record<string, { readonly statement: number; readonly settings: ShownSettings }>> = {
-  VIEW: { statement: 1, settings: { character_set_client: 2, collation_connection: 3 } },
-  EVENT: { statement: 3, settings: { sql_mode: 1, time_zone: 2, character_set_client: 4, collation_connection: 5 } },
+const SHOW_CREATE_COLUMNS: Readonly<Record<string, { readonly statement: number; readonly settings: ShownSettings }>> =
+  {
+    VIEW: { statement: 1, settings: { character_set_client: 2, collation_connection: 3 } },
+    EVENT: { statement: 3, settings: { sql_mode: 1, time_zone: 2, character_set_client: 4, collation_connection: 5 } },
+  };
+const SHOW_ROUTINE_COLUMNS = {
+  statement: 2,
+  settings: { sql_mode: 1, character_set_client: 3, collation_connection: 4 },
 };
-const SHOWN_ROUTINE = { statement: 2, settings: { sql_mode: 1, character_set_client: 3, collation_connection: 4 } };
 /** Modes of MySQL 5.7 and MariaDB that MySQL 8.0 always obeys, and refuses by name. */
 const REMOVED_MODES = /\bNO_AUTO_CREATE_USER\b,?/;
 
@@ -86,14 +96,14 @@ export async function listDatabases(server: Connection): Promise<readonly Databa
   return rows.map(([name = '', collation = '']) => ({ name, collation }));
 }
 
-function among(databases: readonly string[]): string {
+function sqlInList(databases: readonly string[]): string {
   return `IN (${['', ...databases].map(quoteString).join(', ')})`;
 }
 
 /** Lists the objects of the databases, in an order in which their kinds can be created. */
 export async function listObjects(server: Connection, databases: readonly string[]): Promise<readonly ObjectName[]> {
   const from = (table: string, column: string): string =>
-    `FROM information_schema.${table} WHERE ${column} ${among(databases)}`;
+    `FROM information_schema.${table} WHERE ${column} ${sqlInList(databases)}`;
   const queries = [
     `SELECT 'TABLE', TABLE_SCHEMA, TABLE_NAME ${from('TABLES', 'TABLE_SCHEMA')} AND TABLE_TYPE <> 'VIEW' ORDER BY 2, 3`,
     `SELECT ROUTINE_TYPE, ROUTINE_SCHEMA, ROUTINE_NAME ${from('ROUTINES', 'ROUTINE_SCHEMA')} ORDER BY 2, 3`,
@@ -122,7 +132,7 @@ export async function showCreateTable(
 
 async function readColumns(server: Connection, databases: readonly string[]): Promise<Map<string, Column[]>> {
   const rows = await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, EXTRA
-    FROM information_schema.COLUMNS WHERE TABLE_SCHEMA ${among(databases)} ORDER BY ORDINAL_POSITION`);
+    FROM information_schema.COLUMNS WHERE TABLE_SCHEMA ${sqlInList(databases)} ORDER BY ORDINAL_POSITION`);
   const tables = new Map<string, Column[]>();
   for (const [database = '', table = '', name = '', type = '', charset, extra = ''] of rows) {
     const key = sqlName({ database, name: table });
@@ -137,7 +147,7 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
   const columns = await readColumns(server, databases);
   const rows =
     await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, CREATE_TIME, CREATE_OPTIONS, TABLE_ROWS
-    FROM information_schema.TABLES WHERE TABLE_SCHEMA ${among(databases)} AND TABLE_TYPE <> 'VIEW'`);
+    FROM information_schema.TABLES WHERE TABLE_SCHEMA ${sqlInList(databases)} AND TABLE_TYPE <> 'VIEW'`);
   // Shoal keeps the name of the engine that a table was given, but all its tables have transactions.
   const isShoal = await server.isShoal();
   const facts = new Map<string, TableFacts>();
@@ -168,7 +178,7 @@ async function rowIn(server: Connection, charset: string, sql: string): Promise<
 export async function readProgram(server: Connection, object: ObjectName): Promise<Program | undefined> {
   const show = `SHOW CREATE ${object.kind} ${sqlName(object)}`;
   const [row = []] = await server.rawRows(show);
-  const shown = SHOWN[object.kind] ?? SHOWN_ROUTINE;
+  const shown = SHOW_CREATE_COLUMNS[object.kind] ?? SHOW_ROUTINE_COLUMNS;
   const charset = String(row[shown.settings.character_set_client] ?? 'utf8mb4');
   // Unless it is asked for a character set, Shoal before 0.10.0 returns the statement in UTF-8, not as the client sent it.
   const isRecoded = !charset.startsWith('utf8') && (await server.isShoal());
@@ -187,7 +197,7 @@ async function orphanTriggers(
 ): Promise<Set<string>> {
   const rows =
     await server.rows(`SELECT TRIGGER_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS
-    WHERE TRIGGER_SCHEMA ${among(databases)}`);
+    WHERE TRIGGER_SCHEMA ${sqlInList(databases)}`);
   const orphans = rows.filter(([database = '', name = '']) => !selectsObject(selection, { database, name }));
   return new Set(orphans.map(([database = '', , name = '']) => plainName({ database, name })));
 }
@@ -217,7 +227,7 @@ export async function readSchema(server: Connection, selection: Selection): Prom
   for (const object of objects) {
     await read(object).catch((error: unknown) => {
       if (!(error instanceof ServerError)) throw error;
-      if (!hasErrno(error, ...GONE)) schema.unreadable.push(problemWith(object, error.message));
+      if (!hasErrno(error, ...NOT_FOUND_ERRNOS)) schema.unreadable.push(problemWith(object, error.message));
     });
   }
   return schema;
@@ -225,7 +235,7 @@ export async function readSchema(server: Connection, selection: Selection): Prom
 
 /** Returns whether the table still has the identity and the definition that it had when it was read. */
 export async function isUnchanged(server: Connection, table: Table): Promise<boolean> {
-  const now = await unlessErrno(showCreateTable(server, table), ...GONE);
+  const now = await unlessErrno(showCreateTable(server, table), ...NOT_FOUND_ERRNOS);
   const createTime = await server.value(`SELECT CREATE_TIME FROM information_schema.TABLES
     WHERE TABLE_SCHEMA = ${quoteString(table.database)} AND TABLE_NAME = ${quoteString(table.name)}`);
   return now?.definition.equals(table.definition) === true && createTime === table.createTime;

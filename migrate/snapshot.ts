@@ -24,7 +24,13 @@ const LOCK_ATTEMPTS = 10;
 const PAUSE_MS = 2000;
 /** Tables up to this size take no noticeable time to read. */
 const SMALL_TABLE_ROWS = 10_000;
-const CHANGED = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.badDatabase, ERRNO.lockWaitTimeout, ERRNO.deadlock];
+const SCHEMA_CHANGE_ERRNOS = [
+  ERRNO.definitionChanged,
+  ERRNO.noSuchTable,
+  ERRNO.badDatabase,
+  ERRNO.lockWaitTimeout,
+  ERRNO.deadlock,
+];
 
 export interface Position {
   readonly file: string;
@@ -104,7 +110,10 @@ function inReadingOrder(tables: readonly Table[]): readonly Table[] {
 
 /** Takes a metadata lock on the table. Returns false if the transaction cannot read it. */
 async function openTable(reader: Connection, table: Table): Promise<boolean> {
-  return (await unlessErrno(reader.rawRows(`SELECT 1 FROM ${sqlName(table)} LIMIT 1`), ...CHANGED)) !== undefined;
+  return (
+    (await unlessErrno(reader.rawRows(`SELECT 1 FROM ${sqlName(table)} LIMIT 1`), ...SCHEMA_CHANGE_ERRNOS)) !==
+    undefined
+  );
 }
 
 export interface SnapshotOptions {

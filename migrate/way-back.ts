@@ -42,7 +42,7 @@ function gtidModeSteps(mode: string | undefined): readonly string[] {
   return steps.length === 0 ? [] : ['SET PERSIST enforce_gtid_consistency = ON;', ...steps];
 }
 
-async function mySqlWayBack(
+async function mySqlFailback(
   { source, target }: Migration,
   { host, port, user }: Login,
   selection: Selection,
@@ -62,7 +62,7 @@ async function mySqlWayBack(
 }
 
 /** MariaDB reads a binlog of its own, which begins when it is turned on. */
-async function mariaDbWayBack(
+async function mariaDbFailback(
   { target, progress }: Migration,
   { host, port, user }: Login,
   selection: Selection,
@@ -82,7 +82,7 @@ async function mariaDbWayBack(
 }
 
 /** Returns the statements for the source. `alterEvents` has the start of an ALTER EVENT for each running migrated event. */
-export async function prepareWayBack(
+export async function prepareFailback(
   migration: Migration,
   login: Login,
   alterEvents: readonly string[],
@@ -100,6 +100,6 @@ export async function prepareWayBack(
   return [
     'SET NAMES utf8mb4;',
     ...(await stopEvents(migration, alterEvents)),
-    ...(await (isMariaDb ? mariaDbWayBack : mySqlWayBack)(migration, login, selection)),
+    ...(await (isMariaDb ? mariaDbFailback : mySqlFailback)(migration, login, selection)),
   ];
 }

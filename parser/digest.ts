@@ -19,7 +19,7 @@ const VALUE = '?';
 const VALUES = '?, ...';
 const ROW = '(?)';
 const LONG_ROW = '(...)';
-const MORE = ' /* , ... */';
+const MORE_ROWS_SUFFIX = ' /* , ... */';
 
 /** Keywords that the server prints by another of their spellings. */
 const SPELLINGS = new Map(
@@ -55,7 +55,7 @@ export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT
   const isLong = text.length > MAX_READ_BYTES;
   const source = sourceOf(isLong ? text.slice(0, MAX_READ_BYTES) : text);
   const pieces = new Digest(tokenize(source, 0, mode)).pieces();
-  if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE));
+  if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE_ROWS_SUFFIX));
   const joined = pieces.join(' ').replaceAll('@ ', '@');
   return joined.length > MAX_DIGEST_CHARACTERS ? `${joined.slice(0, MAX_DIGEST_CHARACTERS)}...` : joined;
 }
@@ -101,7 +101,7 @@ function lastHintToken({ types, symbols }: TokenList, at: number, before: string
 
 class Digest {
   readonly #tokens: TokenList;
-  readonly #pieces: string[] = [];
+  readonly #outputTokens: string[] = [];
   #depth = 0;
   /** The parenthesis depth of the current GROUP BY or ORDER BY, in which a number is a column position. */
   #byDepth = -1;
@@ -114,10 +114,10 @@ class Digest {
     const { types } = this.#tokens;
     const unquoted = unquotedPasswordAt(this.#tokens);
     for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) {
-      if (at === unquoted) return [...this.#pieces, VALUE];
+      if (at === unquoted) return [...this.#outputTokens, VALUE];
       this.#take(at, types[at]!);
     }
-    return this.#pieces;
+    return this.#outputTokens;
   }
 
   #textOf(at: number): string {
@@ -125,7 +125,7 @@ class Digest {
   }
 
   #take(at: number, type: number): void {
-    const pieces = this.#pieces;
+    const pieces = this.#outputTokens;
     const symbol = this.#tokens.symbols[at]!;
     if (VALUE_TYPES.has(type)) {
       if (type === TOKEN.integer && this.#isOrdinal(at)) pieces.push(this.#textOf(at));
@@ -140,7 +140,7 @@ class Digest {
   }
 
   #keyword(symbol: string): void {
-    this.#pieces.push(SPELLINGS.get(symbol) ?? symbol);
+    this.#outputTokens.push(SPELLINGS.get(symbol) ?? symbol);
     if (symbol === 'BY') this.#byDepth = this.#depth;
     else if (this.#depth === this.#byDepth && symbol !== ',' && symbol !== 'ASC' && symbol !== 'DESC') {
       this.#byDepth = /^[A-Z]/.test(symbol) ? -1 : this.#byDepth;
@@ -157,14 +157,14 @@ class Digest {
 
   /** Adds a user variable. `text` includes the @. */
   #variable(text: string): void {
-    this.#pieces.push('@');
-    if (text[1] === '`') this.#pieces.push(unquoted(text.slice(1)));
+    this.#outputTokens.push('@');
+    if (text[1] === '`') this.#outputTokens.push(unquoted(text.slice(1)));
     else this.#value();
   }
 
   #isOrdinal(at: number): boolean {
     if (this.#depth !== this.#byDepth) return false;
-    const before = this.#pieces.at(-1);
+    const before = this.#outputTokens.at(-1);
     const { types, symbols } = this.#tokens;
     const next = symbols[at + 1]!;
     const ends = next === ',' || next === ')' || types[at + 1] === TOKEN.end || /^[A-Z]/.test(next);
@@ -173,7 +173,7 @@ class Digest {
 
   /** Adds a placeholder for a value. It absorbs a preceding sign and merges with preceding values. */
   #value(): void {
-    const pieces = this.#pieces;
+    const pieces = this.#outputTokens;
     const sign = pieces.at(-1);
     if ((sign === '-' || sign === '+') && !isOperand(pieces.at(-2))) pieces.pop();
     const before = pieces.at(-2);
@@ -184,13 +184,13 @@ class Digest {
   }
 
   #open(): void {
-    this.#pieces.push('(');
+    this.#outputTokens.push('(');
     this.#depth++;
   }
 
   /** Handles a closing parenthesis. A row of only values is collapsed, and merged with equal rows before it. */
   #close(): void {
-    const pieces = this.#pieces;
+    const pieces = this.#outputTokens;
     if (this.#depth === this.#byDepth) this.#byDepth = -1;
     this.#depth--;
     const last = pieces.at(-1);
@@ -201,9 +201,9 @@ class Digest {
     pieces.length -= 2;
     const row = last === VALUE && pieces.at(-1) !== 'IN' ? ROW : LONG_ROW;
     const before = pieces.at(-2);
-    if (pieces.at(-1) === ',' && (before === row || before === row + MORE)) {
+    if (pieces.at(-1) === ',' && (before === row || before === row + MORE_ROWS_SUFFIX)) {
       pieces.pop();
-      pieces[pieces.length - 1] = row + MORE;
+      pieces[pieces.length - 1] = row + MORE_ROWS_SUFFIX;
     } else pieces.push(row);
   }
 }

@@ -37,7 +37,7 @@ interface IfLink {
 }
 
 /** The kinds of expression that are not allowed as the row count of NTILE, LAG and LEAD. */
-const NO_COUNTS: ReadonlySet<string> = new Set(['null', 'string', 'decimal', 'float', 'unary', 'aggregate']);
+const NON_INTEGER_LITERALS: ReadonlySet<string> = new Set(['null', 'string', 'decimal', 'float', 'unary', 'aggregate']);
 const WINDOW_ARGUMENTS: Readonly<Record<WindowFunctionName, readonly [number, number]>> = {
   row_number: [0, 0],
   rank: [0, 0],
@@ -483,7 +483,7 @@ export abstract class FunctionParser extends TypeParser {
     const args = this.is(')') && least === 0 ? [] : this.expressionList();
     if (args.length < least || args.length > most) throw this.unexpected();
     const count = name === 'ntile' ? args[0] : name === 'lag' || name === 'lead' ? args[1] : undefined;
-    if (count !== undefined && NO_COUNTS.has(count.kind)) throw syntaxError(this.source, count.start);
+    if (count !== undefined && NON_INTEGER_LITERALS.has(count.kind)) throw syntaxError(this.source, count.start);
     this.expect(')');
     let fromLast = false;
     if (name === 'nth_value' && this.accept('FROM')) fromLast = this.expectOneOf('FIRST', 'LAST') === 'LAST';

@@ -39,11 +39,11 @@ export {
   quoteStringFor,
   unquoteName,
 } from './quoting.ts';
-export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
+export { mentionsPassword, textForLogs, textForProcessList } from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
 export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
-export { statementSource, withDecidedComments, withoutVersionedComments } from './statement-source.ts';
+export { statementSource, withoutVersionedComments, withResolvedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainColumn, plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
 export { withoutSecrets } from './url-secrets.ts';

@@ -71,7 +71,7 @@ const ACTION_WORDS: readonly (readonly [number, string])[] = [
 ];
 
 /** The kind of the previous token. */
-const BEFORE = {
+const PREVIOUS_TOKEN = {
   anything: 0,
   /** A name, which makes a following parenthesis a function call. */
   name: 1,
@@ -139,8 +139,8 @@ export class Normalizer implements Normalized, LiteralSlots {
   readonly #inShape = new Uint8Array(MAX_DEPTH);
   #length = 0;
   #depth = 0;
-  /** The kind of the previous token, from `BEFORE`. */
-  #before = 0;
+  /** The kind of the previous token, from `PREVIOUS_TOKEN`. */
+  #previousToken = 0;
   /** The second result of `#token`. */
   #mark = 0;
   /** The end offset of the token that `#number` or `#word` read. */
@@ -161,7 +161,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     this.#mode = mode;
     this.#length = 0;
     this.count = 0;
-    return this.#startsWell(from) && this.#scan(from) ? this : undefined;
+    return this.#startsWithKnownVerb(from) && this.#scan(from) ? this : undefined;
   }
 
   matches(skeleton: Uint8Array): boolean {
@@ -188,7 +188,7 @@ export class Normalizer implements Normalized, LiteralSlots {
   }
 
   /** Returns whether the text may be a query or DML, which are the only statements that are normalised. */
-  #startsWell(from: number): boolean {
+  #startsWithKnownVerb(from: number): boolean {
     const bytes = this.#bytes;
     let at = from;
     while (at < bytes.length && (CLASSES[bytes[at]!]! & SPACE || bytes[at] === 0x28)) at++;
@@ -210,7 +210,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     this.#depth = 0;
     this.#inShape[0] = 0;
     this.#base[0] = 0;
-    this.#before = BEFORE.anything;
+    this.#previousToken = PREVIOUS_TOKEN.anything;
     this.end = length;
     this.next = length;
     while (at < length) {
@@ -257,7 +257,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     }
     if (byteClass & DIGIT || (byte === 0x2e && CLASSES[bytes[at + 1]!]! & DIGIT)) {
       this.#mark = this.#number(at);
-      return this.#literal(BEFORE.anything);
+      return this.#literal(PREVIOUS_TOKEN.anything);
     }
     if (byteClass & WORD) return this.#name(at, byte);
     switch (byte) {
@@ -265,12 +265,12 @@ export class Normalizer implements Normalized, LiteralSlots {
       case 0x22:
         return this.#text(at, byte);
       case 0x60:
-        this.#before = BEFORE.name;
+        this.#previousToken = PREVIOUS_TOKEN.name;
         return this.#quoted(at, byte);
       case 0x28:
         return this.#open(at);
       case 0x29:
-        this.#before = BEFORE.anything;
+        this.#previousToken = PREVIOUS_TOKEN.anything;
         return --this.#depth < 0 ? -1 : at + 1;
       case 0x2e:
         return this.#dot(at);
@@ -283,8 +283,8 @@ export class Normalizer implements Normalized, LiteralSlots {
 
   /** Finishes a literal token. It is copied to the skeleton if it is part of the shape. */
   #literal(before: number): number {
-    if (this.#inShape[this.#depth] === 1 || this.#before === BEFORE.keeper) this.#mark = 0;
-    this.#before = before;
+    if (this.#inShape[this.#depth] === 1 || this.#previousToken === PREVIOUS_TOKEN.keeper) this.#mark = 0;
+    this.#previousToken = before;
     return this.#tokenEnd;
   }
 
@@ -293,7 +293,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     const end = this.#tokenEnd;
     if (this.#bytes[end] === 0x27 && isPrefix(byte, end - at)) return -1;
     if (byte === 0x5f && this.#stringFollows(end)) return -1;
-    this.#before = BEFORE.anything;
+    this.#previousToken = PREVIOUS_TOKEN.anything;
     switch (action) {
       case ACTION.shape:
         this.#inShape[this.#depth] = 1;
@@ -304,12 +304,12 @@ export class Normalizer implements Normalized, LiteralSlots {
       case ACTION.grouping:
         return end;
       case ACTION.keepNext:
-        this.#before = this.#stringFollows(end) ? BEFORE.keeper : BEFORE.name;
+        this.#previousToken = this.#stringFollows(end) ? PREVIOUS_TOKEN.keeper : PREVIOUS_TOKEN.name;
         return end;
       case ACTION.refuse:
         return -1;
       default:
-        this.#before = BEFORE.name;
+        this.#previousToken = PREVIOUS_TOKEN.name;
         return end;
     }
   }
@@ -318,23 +318,23 @@ export class Normalizer implements Normalized, LiteralSlots {
   #text(at: number, quote: number): number {
     const end = this.#quoted(at, quote);
     if (quote === 0x22 && this.#mode!.ansiQuotes) {
-      this.#before = BEFORE.name;
+      this.#previousToken = PREVIOUS_TOKEN.name;
       return end;
     }
-    if (end < 0 || this.#before === BEFORE.string) return -1;
+    if (end < 0 || this.#previousToken === PREVIOUS_TOKEN.string) return -1;
     this.#mark = SLOT.string;
     this.#tokenEnd = end;
-    return this.#literal(BEFORE.string);
+    return this.#literal(PREVIOUS_TOKEN.string);
   }
 
   /** Opens a parenthesis. After a name it is a function call, so everything inside is part of the shape. */
   #open(at: number): number {
     const outer = this.#inShape[this.#depth]!;
     if (++this.#depth >= MAX_DEPTH) return -1;
-    const inShape = outer === 1 || this.#before === BEFORE.name ? 1 : 0;
+    const inShape = outer === 1 || this.#previousToken === PREVIOUS_TOKEN.name ? 1 : 0;
     this.#inShape[this.#depth] = inShape;
     this.#base[this.#depth] = inShape;
-    this.#before = BEFORE.anything;
+    this.#previousToken = PREVIOUS_TOKEN.anything;
     return at + 1;
   }
 
@@ -342,7 +342,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     const bytes = this.#bytes;
     let end = at + 1;
     while (CLASSES[bytes[end]!]! & WORD) end++;
-    this.#before = BEFORE.name;
+    this.#previousToken = PREVIOUS_TOKEN.name;
     return end;
   }
 
@@ -350,7 +350,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     const bytes = this.#bytes;
     const next = bytes[at + 1];
     if (byte === 0x2d && next === 0x3e) {
-      this.#before = BEFORE.keeper;
+      this.#previousToken = PREVIOUS_TOKEN.keeper;
       return bytes[at + 2] === 0x3e ? at + 3 : at + 2;
     }
     const comment = this.#commentEnd(at, byte);
@@ -359,7 +359,7 @@ export class Normalizer implements Normalized, LiteralSlots {
       return comment;
     }
     if (byte === 0x40 && (next === 0x27 || next === 0x22)) return -1;
-    this.#before = BEFORE.anything;
+    this.#previousToken = PREVIOUS_TOKEN.anything;
     return at + 1;
   }
 

@@ -55,7 +55,7 @@ export function parseMeasured(text: Uint8Array | string, options: ParseOptions):
   const source = sourceOf(text);
   const { statement, next, memoryBytes } = parseSource(source, 0, options);
   if (statement === undefined) throw sqlErrors.emptyQuery();
-  expectNothing(source, next, options);
+  expectEndOfInput(source, next, options);
   return { statement, memoryBytes };
 }
 
@@ -86,14 +86,14 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
     options.passesPlainRows === true
       ? tokenizeToRun(source, from, mode, options.maxMemoryBytes)
       : tokenize(source, from, mode, options.acceptsParameters, options.maxMemoryBytes);
-  if (tokens.types[0] === TOKEN.end) return parseNothing(source, from, tokens.statementEnd);
+  if (tokens.types[0] === TOKEN.end) return parseEmptyStatement(source, from, tokens.statementEnd);
   const statement = new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
   const { statementEnd: end, nextStatement: next, memoryBytes } = tokens;
   return { statement, end, next: isLeftOver(source, next) ? source.length : next, memoryBytes };
 }
 
 /** Handles a statement of only white space and comments. Extra semicolons are allowed only at the end of the text. */
-function parseNothing(source: string, from: number, end: number): ParsedStatement {
+function parseEmptyStatement(source: string, from: number, end: number): ParsedStatement {
   if (!isLeftOver(source, end)) throw syntaxError(source, end);
   const hasComment = /\S/.test(source.slice(from, end));
   const statement: Statement | undefined = hasComment ? { kind: 'comment', start: from, end } : undefined;
@@ -109,11 +109,11 @@ function isLeftOver(source: string, from: number): boolean {
 }
 
 /** Checks that only comments, white space and trailing semicolons follow a statement, as MySQL does. */
-function expectNothing(source: string, from: number, options: ParseOptions): void {
+function expectEndOfInput(source: string, from: number, options: ParseOptions): void {
   if (isLeftOver(source, from)) return;
   const tokens = tokenize(source, from, options.sqlMode ?? DEFAULT_PARSER_MODE, true, options.maxMemoryBytes);
   if (tokens.types[0] !== TOKEN.end) throw syntaxError(source, tokens.starts[0]!);
-  parseNothing(source, from, tokens.statementEnd);
+  parseEmptyStatement(source, from, tokens.statementEnd);
 }
 
 /** Returns the byte offsets of the `?` placeholders in the UTF-8 text, in ascending order. */

@@ -55,7 +55,7 @@ const AFTER_ALIAS = [
 const UNION_LEVEL = 1;
 
 /** The SELECT options that do not affect the result. */
-const IDLE_OPTIONS = [
+const IGNORED_SELECT_OPTIONS = [
   'HIGH_PRIORITY',
   'SQL_SMALL_RESULT',
   'SQL_BIG_RESULT',
@@ -255,7 +255,7 @@ export class QueryParser extends ExpressionParser {
       else if (this.accept('SQL_CALC_FOUND_ROWS')) calcFoundRows = true;
       else if (this.accept('ALL')) all = true;
       else {
-        const option = this.symbol === '' ? undefined : this.acceptOneOf(...IDLE_OPTIONS);
+        const option = this.symbol === '' ? undefined : this.acceptOneOf(...IGNORED_SELECT_OPTIONS);
         if (all && distinct) throw sqlErrors.wrongUsage('ALL', 'DISTINCT');
         if (option === undefined) return { distinct, straightJoin, calcFoundRows, options };
         options.push(option.toLowerCase());

@@ -10,7 +10,7 @@ import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
 import { withoutSecrets } from './url-secrets.ts';
 
-const NAMES_SECRET = /PASSWORD|PASSWD|IDENTIFIED|CRYPT|SECRET|CREDENTIAL|ACCESS.?KEY|TOKEN/i;
+const SECRET_KEYWORDS = /PASSWORD|PASSWD|IDENTIFIED|CRYPT|SECRET|CREDENTIAL|ACCESS.?KEY|TOKEN/i;
 const SECRET = '<secret>';
 
 const VALUES: ReadonlySet<number> = new Set([...LITERAL_TOKENS, TOKEN.invalid]);
@@ -22,7 +22,7 @@ const BEFORE_ACCOUNTS: ReadonlySet<string> = new Set(['USER', 'EXISTS', 'FOR']);
 
 /** Returns the redacted text. It never throws, because invalid SQL may contain a password too. */
 export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
-  if (!NAMES_SECRET.test(text)) return withoutSecrets(text);
+  if (!SECRET_KEYWORDS.test(text)) return withoutSecrets(text);
   const source = sourceOf(text);
   const statements: string[] = [];
   for (let from = 0; from < source.length; ) {
@@ -37,13 +37,13 @@ export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE
  * Returns whether a text may contain a password or an encryption key. The other words that `textForLogs` reacts to are
  * common in applications.
  */
-export function namesPassword(text: string): boolean {
+export function mentionsPassword(text: string): boolean {
   return /PASSWORD|IDENTIFIED|CRYPT/i.test(text);
 }
 
 /** Returns a statement's text as the process list shows it. */
-export function textForLists(text: string, mode: ParserMode): string {
-  return namesPassword(text) ? textForLogs(text, mode) : withoutSecrets(text);
+export function textForProcessList(text: string, mode: ParserMode): string {
+  return mentionsPassword(text) ? textForLogs(text, mode) : withoutSecrets(text);
 }
 
 function withoutValues(tokens: TokenList): string {

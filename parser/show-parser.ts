@@ -103,7 +103,7 @@ export abstract class ShowParser extends AccountParser {
       case '':
         return this.#count() ?? this.#other();
       default:
-        return this.#listing() ?? this.#rare() ?? this.#other();
+        return this.#listing() ?? this.#uncommonTarget() ?? this.#other();
     }
   }
 
@@ -220,7 +220,7 @@ export abstract class ShowParser extends AccountParser {
 
   /* ------------------------------------------------------------------ logs, engines, profiles */
 
-  #rare(): ShowTarget | undefined {
+  #uncommonTarget(): ShowTarget | undefined {
     if (this.acceptAll('BINLOG', 'EVENTS')) return this.#events('binlog events');
     if (this.acceptAll('RELAYLOG', 'EVENTS')) return this.#events('relaylog events');
     if (this.accept('ENGINE')) {

@@ -25,14 +25,14 @@ export function statementSource(bytes: Uint8Array, { start, end }: Span, mode: P
   // The end of a comment that began before the first token is read as two operators.
   const close = starts.find((at, i) => symbols[i] === '*' && symbols[i + 1] === '/' && starts[i + 1] === at + 1);
   if (close !== undefined) source = `${source.slice(0, close)} ${source.slice(close + 2)}`;
-  return decodeKeepingBytes(decideComments(isInComment ? `${source} */` : source, mode), mode);
+  return decodeKeepingBytes(resolveVersionComments(isInComment ? `${source} */` : source, mode), mode);
 }
 
 /**
  * Whether a comment for MySQL 8.4 runs depends on the announced version. Removes its version if it runs in `mode`, and
  * the whole comment if not, so that the text means the same on every server.
  */
-function decideComments(source: string, mode: ParserMode): string {
+function resolveVersionComments(source: string, mode: ParserMode): string {
   if (!/\/\*!0?80/.test(source)) return source;
   const { removed } = allTokens(source, mode);
   let [text, copied] = ['', 0];
@@ -46,10 +46,10 @@ function decideComments(source: string, mode: ParserMode): string {
   return text + source.slice(copied);
 }
 
-/** Applies `decideComments` to a statement of another server. Returns the same buffer if nothing changes. */
-export function withDecidedComments(text: Buffer, mode: ParserMode, haveRun: boolean): Buffer {
+/** Applies `resolveVersionComments` to a statement of another server. Returns the same buffer if nothing changes. */
+export function withResolvedComments(text: Buffer, mode: ParserMode, haveRun: boolean): Buffer {
   const source = sourceOf(text);
-  const decided = decideComments(source, { ...mode, versionId: haveRun ? MAX_VERSION_ID : DEFAULT_VERSION_ID });
+  const decided = resolveVersionComments(source, { ...mode, versionId: haveRun ? MAX_VERSION_ID : DEFAULT_VERSION_ID });
   return decided === source ? text : Buffer.from(sourceBytes(decided));
 }
 

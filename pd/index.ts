@@ -1,25 +1,25 @@
 /** The public API of the placement driver (PD). */
 
-export type { AdminOperator, AdminQuestion, RuleChangeQuestion } from './client/admin-requests.ts';
+export type { AdminOperator, AdminRequest, RuleChangeRequest } from './client/admin-requests.ts';
 export type {
-  AdminAnswer,
+  AdminResponse,
   HexRange,
-  HotRegionAnswer,
+  HotRegionResponse,
   PdAdmin,
   PlacementState,
-  RegionAnswer,
-  StoreAnswer,
+  RegionResponse,
+  StoreResponse,
 } from './client/pd-admin.ts';
 export {
-  askFeatures,
   COLUMNAR_NODES_TOPIC,
-  type FeatureAnswer,
+  type FeatureResponse,
   FLOW_KINDS,
+  fetchFeatures,
   longPollMsOf,
   type NoticeCursor,
 } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
-export type { RegionFigures, StoreBalance, StoreFigures, TikvPdFigures } from './client/tikv-figures.ts';
+export type { StoreBalance, TikvPdStats, TikvRegionStats, TikvStoreStats } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { storeVersions, withFeatureVersion } from './cluster/features.ts';
 export { isJoint } from './cluster/region-info.ts';
@@ -56,7 +56,7 @@ export {
 export type { Inventory, RecoveryOrders, ReplicaReport } from './protocol/recovery-orders.ts';
 export type { Loss, RecoveryRecord } from './protocol/recovery-record.ts';
 export type { ReplicaId, StoreTrouble, StoreTroubleKind } from './protocol/store-trouble.ts';
-export type { LossAnswer } from './recovery/recovery.ts';
+export type { DataLossReport } from './recovery/recovery.ts';
 export type { ScheduleConfig } from './schedule/config.ts';
 export type { RuleGroupJson, RuleJson } from './schedule/rules/rule-json.ts';
 export { STORE_CONDITIONS, type StoreCondition } from './schedule/store-condition.ts';

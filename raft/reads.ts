@@ -44,7 +44,7 @@ export class Reads {
   /** The context of the newest pending read. Every heartbeat carries it, so a lost confirmation is requested again. */
   lastContext: Uint8Array | undefined;
   /** Reads that came before the leader committed in its term. */
-  #early: Message[] = [];
+  #awaitingFirstCommit: Message[] = [];
   /** The results that the host has not fetched yet. */
   states: ReadState[] = [];
 
@@ -57,7 +57,7 @@ export class Reads {
   clear(): void {
     this.#pending.clear();
     this.lastContext = undefined;
-    this.#early = [];
+    this.#awaitingFirstCommit = [];
   }
 
   /** Handles a MsgReadIndex on the leader, from its own host or from a follower. */
@@ -67,8 +67,8 @@ export class Reads {
     if (context === undefined) return 'readDropped';
     // Even a single voter may have committed, before a restart, more than its hard state remembers.
     if (!this.#node.committedInCurrentTerm) {
-      if (this.#early.length >= MAX_PENDING_READS) return 'readDropped';
-      this.#early.push(message);
+      if (this.#awaitingFirstCommit.length >= MAX_PENDING_READS) return 'readDropped';
+      this.#awaitingFirstCommit.push(message);
       return 'ok';
     }
     if (tracker.isOnlyVoter(id) || this.#config.readOnlyOption === 'leaseBased') {
@@ -99,9 +99,9 @@ export class Reads {
 
   /** Resumes the reads that waited for the leader's first commit of its term. */
   committed(): void {
-    if (this.#early.length === 0) return;
-    const reads = this.#early;
-    this.#early = [];
+    if (this.#awaitingFirstCommit.length === 0) return;
+    const reads = this.#awaitingFirstCommit;
+    this.#awaitingFirstCommit = [];
     for (const read of reads) this.requested(read);
   }
 

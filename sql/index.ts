@@ -88,10 +88,10 @@ export { type DdlJob, decodeJob, type LoggedForm } from './schema/catalog/ddl-jo
 export { readActiveVersion } from './schema/catalog/feature-record.ts';
 export {
   CLIENT_COLLATION,
-  decodeSessionKind,
-  readSessionKinds,
+  decodeSessionSettings,
+  readInternedSettings,
   type SessionSettings,
-  sessionKindOfKey,
+  settingsIdOfKey,
 } from './schema/catalog/interned-settings.ts';
 export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
 export { decodeDatabase, decodeTable } from './schema/catalog/meta-json.ts';
@@ -139,7 +139,7 @@ export {
   selectsPrivileges,
 } from './session/replication/selection/selection.ts';
 export { serverUuid } from './session/replication/server-uuid.ts';
-export type { Share as ResourceShare } from './session/resource-groups/share.ts';
+export type { GroupShare as ResourceShare } from './session/resource-groups/share.ts';
 export { CapturingWriter } from './session/state/capture.ts';
 export { clusterTransactions } from './session/state/cluster-transactions.ts';
 export type { ServerContext } from './session/state/server-context.ts';
@@ -166,7 +166,7 @@ export type {
   LogPosition,
   LogStatus,
 } from './statement/binary-log.ts';
-export { BINLOG_HISTORY_LOST, BINLOG_IS_HELD_UP } from './statement/binary-log.ts';
+export { BINLOG_HISTORY_LOST, BINLOG_STALLED_TEXT } from './statement/binary-log.ts';
 export type { BatchedTransaction } from './statement/binlog-metadata.ts';
 export type { ColumnMatch, EventDecoder, JsonPatch, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
 export type { OkResult, ResultColumn } from './statement/result.ts';

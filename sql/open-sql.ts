@@ -35,7 +35,7 @@ import type { StreamDecoder } from './statement/source-stream.ts';
  * How often a gateway polls for changes that other gateways made to accounts, grants, binlog settings and resource
  * groups, if there are no change notices.
  */
-const ACCOUNTS_LOOK_MS = 1000;
+const ACCOUNTS_POLL_MS = 1000;
 
 export interface SqlOptions extends SessionLayerOptions {
   /** The active feature version of a single server. The default is the newest. */
@@ -162,7 +162,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     timers: env.timers,
     notices: storage.notices,
     topics: ['settings'],
-    pollMs: ACCOUNTS_LOOK_MS,
+    pollMs: ACCOUNTS_POLL_MS,
     notifiedMs: () => LOST_NOTICE_MS,
     round: async () => {
       const { logSettings, resources, bindings } = context;

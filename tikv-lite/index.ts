@@ -72,10 +72,10 @@ export { type CoprocessorAbilities, isPushableAggregate } from './coprocessor/pu
 export type { CoprocessorReply, CoprocessorRequest, DagSettings } from './coprocessor/request.ts';
 export {
   type ChangeFeed,
-  ChangesGone,
+  ChangesCollectedError,
   type CommittedChange,
-  type FeedHoldUp,
   type FeedListener,
+  type FeedStall,
   type FeedSubscription,
 } from './feed/change-feed.ts';
 export { endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
@@ -88,8 +88,8 @@ export { MAX_SESSION_KIND, type StatementOrder, sessionKindOf, statementOf } fro
 export { dumpSegment } from './raftstore/log/dump.ts';
 export {
   type Bootstrap,
-  type ClaimedDirectory,
-  claimDirectory,
+  type LockedDirectory,
+  lockStoreDirectory,
   openStore,
   readStoreIdentity,
 } from './raftstore/open-store.ts';

@@ -11,7 +11,7 @@ import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions } from '../
 import type { Manifest } from '../layout.ts';
 import type { LogToReplay } from '../log-cursor.ts';
 import { applyBackedUpLog, timeText } from '../replay.ts';
-import type { RestorePlace } from '../restore.ts';
+import type { RestoreDestination } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
 import type { JobControl } from '../worker-pool.ts';
 import { NeededTables } from './needed-tables.ts';
@@ -29,7 +29,7 @@ export interface ObjectRestore extends JobControl, Pick<ObjectRestoreOptions, 'o
   warn(message: string): void;
 }
 
-export async function restoreObjects(place: RestorePlace, restore: ObjectRestore): Promise<void> {
+export async function restoreObjects(place: RestoreDestination, restore: ObjectRestore): Promise<void> {
   const { target, manifest, log, scratch } = restore;
   const task = new Task(scratch.env, { priority: 'low' });
   const pace = (): Promise<void> | undefined => {

@@ -7,7 +7,7 @@ import type { Storage } from '../../tikv-lite/index.ts';
 import { pairsWithin } from '../copied-file.ts';
 import type { Manifest } from '../layout.ts';
 import { rangeOf } from '../plan.ts';
-import { type RestorePlace, spread, writeRows } from '../restore.ts';
+import { type RestoreDestination, splitAndScatter, writeRows } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
 import { type JobControl, WorkerPool } from '../worker-pool.ts';
 
@@ -85,7 +85,7 @@ interface Destination {
 /** The new key ranges must never have been written. Returns the number of rows of each copy, by its id. */
 export async function copyTables(
   source: PairSource,
-  { storage, cluster }: Pick<RestorePlace, 'storage'> & Partial<Pick<RestorePlace, 'cluster'>>,
+  { storage, cluster }: Pick<RestoreDestination, 'storage'> & Partial<Pick<RestoreDestination, 'cluster'>>,
   copies: readonly TableCopy[],
 ): Promise<ReadonlyMap<number, number>> {
   const destinations = new Map<number | undefined, Destination>();
@@ -98,7 +98,7 @@ export async function copyTables(
     const destination = destinations.get(tableIdOfKey(key));
     return destination === undefined ? [] : [keyUnder(destination.prefix, key)];
   });
-  if (cluster !== undefined) await spread(cluster, boundaries.sort());
+  if (cluster !== undefined) await splitAndScatter(cluster, boundaries.sort());
   const counts = new Map<number, number>();
   const ranges = copies.flatMap(({ from }) => dataRanges(from));
   ranges.sort((left, right) => (left.start < right.start ? -1 : 1));

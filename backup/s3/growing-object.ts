@@ -12,22 +12,22 @@ import { deleteObject, listObjects } from './s3-objects.ts';
 import { type Piece, readPiece } from './s3-reader.ts';
 
 /** Pieces of this size are not merged any further. */
-const FULL_BYTES = 4 << 20;
-const PLACE_DIGITS = 16;
+const MERGE_LIMIT_BYTES = 4 << 20;
+const OFFSET_DIGITS = 16;
 
-interface HeldPiece extends Piece {
+interface CachedPiece extends Piece {
   /** The cached contents, for pieces that may still be merged. */
   readonly contents?: Buffer | undefined;
 }
 
-interface Found {
+interface PieceListing {
   readonly pieces: readonly Piece[];
   /** Objects left by an interrupted merge, whose bytes are also in other pieces. */
   readonly superfluous: readonly string[];
 }
 
 /** Returns the pieces of a file in order, up to the first gap. There are none if the file does not exist. */
-export async function piecesOf(client: S3Client, folder: string): Promise<Found> {
+export async function piecesOf(client: S3Client, folder: string): Promise<PieceListing> {
   const [pieces, superfluous]: [Piece[], string[]] = [[], []];
   let reached = 0;
   for (const { key, bytes } of (await listObjects(client, `${folder}/`)).objects) {
@@ -48,7 +48,7 @@ export async function piecesOf(client: S3Client, folder: string): Promise<Found>
 export class GrowingObject {
   readonly #client: S3Client;
   readonly #folder: string;
-  #pieces: HeldPiece[] | undefined;
+  #pieces: CachedPiece[] | undefined;
 
   constructor(client: S3Client, folder: string) {
     this.#client = client;
@@ -68,39 +68,39 @@ export class GrowingObject {
     if (first < 0) first = pieces.length;
     let last = first;
     while (last < pieces.length && pieces[last]!.at < to) last++;
-    if (last === pieces.length) first = this.#smallerInFront(pieces, first, to);
+    if (last === pieces.length) first = this.#firstIndexToMerge(pieces, first, to);
     const touched = pieces.slice(first, last);
     const start = Math.min(at, touched[0]?.at ?? at);
     const before = await this.#contentsOf(touched, start, at);
     const behind = await this.#contentsOf(touched, to, touched.at(-1)?.end ?? to);
     const contents = Buffer.concat([before, bytes, behind]);
-    const key = `${this.#folder}/${String(start).padStart(PLACE_DIGITS, '0')}`;
+    const key = `${this.#folder}/${String(start).padStart(OFFSET_DIGITS, '0')}`;
     const { objectHeaders } = this.#client.location;
     await this.#client.ask({ method: 'PUT', key, body: contents, headers: objectHeaders });
     const end = start + contents.length;
-    const held = contents.length < FULL_BYTES ? contents : undefined;
+    const held = contents.length < MERGE_LIMIT_BYTES ? contents : undefined;
     pieces.splice(first, last - first, { key, at: start, end, skip: 0, contents: held });
     for (const old of touched) if (old.key !== key) await deleteObject(this.#client, old.key);
     this.#pieces = pieces;
   }
 
-  async #find(): Promise<HeldPiece[]> {
+  async #find(): Promise<CachedPiece[]> {
     const { pieces, superfluous } = await piecesOf(this.#client, this.#folder);
     for (const key of superfluous) await deleteObject(this.#client, key);
     return [...pieces];
   }
 
   /** Returns the index of the first piece to merge into the new one, which ends at offset `to`. */
-  #smallerInFront(pieces: readonly HeldPiece[], first: number, to: number): number {
+  #firstIndexToMerge(pieces: readonly CachedPiece[], first: number, to: number): number {
     let from = first;
     for (; from > 0; from--) {
       const { at, end } = pieces[from - 1]!;
-      if (end - at > to - end || to - at > FULL_BYTES) break;
+      if (end - at > to - end || to - at > MERGE_LIMIT_BYTES) break;
     }
     return from;
   }
 
-  async #contentsOf(pieces: readonly HeldPiece[], from: number, to: number): Promise<Buffer> {
+  async #contentsOf(pieces: readonly CachedPiece[], from: number, to: number): Promise<Buffer> {
     const parts: Buffer[] = [];
     for (const piece of pieces) {
       const [start, end] = [Math.max(from, piece.at), Math.min(to, piece.end)];

@@ -10,7 +10,7 @@ import { BackupError } from '../target.ts';
 import { SourceUnavailableError } from './credential-sources.ts';
 import { RenewedCredentials } from './renewed-credentials.ts';
 import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts';
-import { isWholeWith, textIn } from './s3-xml.ts';
+import { isCompleteWithElement, textIn } from './s3-xml.ts';
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -136,20 +136,20 @@ export class S3Client {
 
   async #attempt(request: S3Request, digests: Digests): Promise<S3Response | Failure> {
     const credentials = await this.#credentials.current();
-    const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#brokenOff(error));
+    const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#networkError(error));
     if (answer instanceof BackupError) return { error: answer, retry: 'later' };
     const { status } = answer;
     if (request.expected?.includes(status) === true) return answer;
     const isObject = status < 300 && request.method === 'GET' && request.result === undefined;
     const text = isObject ? '' : answer.body.toString();
     if (status < 300 && !text.includes('<Error>')) {
-      if (request.result === undefined || isWholeWith(text, request.result)) return answer;
+      if (request.result === undefined || isCompleteWithElement(text, request.result)) return answer;
       const message = `failed to access ${this.location.shown}: the response ends without ${request.result}`;
       return { error: new BackupError(message), retry: 'later' };
     }
     const code = textIn(text, 'Code');
-    const error = this.#refused(status, code, text);
-    if (this.#learns(answer, code, text)) return { error, retry: 'now' };
+    const error = this.#responseError(status, code, text);
+    if (this.#correctRegionOrClock(answer, code, text)) return { error, retry: 'now' };
     const isRejected = (status === 400 || status === 403) && CREDENTIAL_CODES.includes(code);
     if (isRejected && (await this.#credentials.replace(credentials))) return { error, retry: 'now' };
     const isTransient = (status >= 500 && status !== 501) || status === 429 || TRANSIENT_CODES.includes(code);
@@ -195,7 +195,7 @@ export class S3Client {
   }
 
   /** Adopts the region or the time that an error response reports, and returns whether a retry may now succeed. */
-  #learns({ headers }: S3Response, code: string, text: string): boolean {
+  #correctRegionOrClock({ headers }: S3Response, code: string, text: string): boolean {
     const region = headers.get('x-amz-bucket-region') ?? textIn(text, 'Region');
     const isElsewhere = ['PermanentRedirect', 'AuthorizationHeaderMalformed', 'TemporaryRedirect', ''].includes(code);
     if (isElsewhere && /^[a-z0-9-]+$/.test(region) && region !== this.#region) {
@@ -209,7 +209,7 @@ export class S3Client {
     return true;
   }
 
-  #brokenOff(error: unknown): BackupError {
+  #networkError(error: unknown): BackupError {
     if (!(error instanceof Error)) throw error;
     const { cause } = error as { readonly cause?: { readonly code?: string; readonly message?: string } };
     const reason = error.name === 'TimeoutError' ? 'the request timed out' : (cause?.code ?? cause?.message);
@@ -219,7 +219,7 @@ export class S3Client {
     return new BackupError(`${this.location.shown} cannot be reached at ${origin}: ${reason ?? error.message}`);
   }
 
-  #refused(status: number, code: string, text: string): BackupError {
+  #responseError(status: number, code: string, text: string): BackupError {
     const { shown } = this.location;
     const said = [code, textIn(text, 'Message')].filter((part) => part !== '').join(', ') || `status ${status}`;
     const remedy = REMEDIES[code] ?? (status === 403 ? REMEDIES['AccessDenied'] : undefined);

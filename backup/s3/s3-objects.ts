@@ -12,7 +12,7 @@ export interface ListedObject {
   readonly bytes: number;
 }
 
-export interface Listed {
+export interface ObjectListing {
   readonly objects: readonly ListedObject[];
   /** The common prefixes, including the delimiter. */
   readonly prefixes: readonly string[];
@@ -21,7 +21,7 @@ export interface Listed {
 /**
  * Lists objects in key order. With `delimiter`, keys that contain it after the prefix are grouped into common prefixes.
  */
-export async function listObjects(client: S3Client, prefix: string, delimiter?: '/'): Promise<Listed> {
+export async function listObjects(client: S3Client, prefix: string, delimiter?: '/'): Promise<ObjectListing> {
   const [objects, prefixes]: [ListedObject[], string[]] = [[], []];
   const query: Record<string, string> = { 'list-type': '2', 'encoding-type': 'url', prefix };
   if (delimiter !== undefined) query['delimiter'] = delimiter;

@@ -13,14 +13,14 @@ import { S3Writer } from './s3-writer.ts';
 
 const DELETED_AT_A_TIME = 16;
 /** The number of appendable files whose tails are cached. Only the newest files are appended to. */
-const MAX_GROWING = 4;
+const MAX_GROWING_OBJECTS = 4;
 
 export class S3Target implements BackupTarget {
   readonly url: string;
   readonly #env: Env;
   readonly #client: S3Client;
   readonly #prefix: string;
-  readonly #growing = new LruCache<string, GrowingObject>(MAX_GROWING);
+  readonly #growing = new LruCache<string, GrowingObject>(MAX_GROWING_OBJECTS);
 
   constructor(env: Env, location: S3Location) {
     this.url = location.shown;

@@ -59,10 +59,10 @@ export class S3Writer implements TargetWriter {
   #part: Part | undefined;
   #parts = 0;
   /** The memory of the previous part: one is filled while the other one is sent. */
-  #spare: Buffer | undefined;
+  #spareBuffer: Buffer | undefined;
   #bytes = 0;
   #upload: Upload | undefined;
-  #there: ReadonlyMap<number, UploadedPart> = new Map();
+  #existingParts: ReadonlyMap<number, UploadedPart> = new Map();
   readonly #etags: string[] = [];
   #sending: Promise<void> = Promise.resolve();
 
@@ -84,8 +84,8 @@ export class S3Writer implements TargetWriter {
   #nextPart(): Part {
     if (this.#parts === MAX_PARTS) throw new BackupError(`${this.#key} is too large for an object store`);
     const sizeBytes = this.#partBytesOf(this.#parts++);
-    const spare = this.#spare;
-    this.#spare = undefined;
+    const spare = this.#spareBuffer;
+    this.#spareBuffer = undefined;
     return new Part(spare?.length === sizeBytes ? spare : Buffer.allocUnsafeSlow(sizeBytes));
   }
 
@@ -102,14 +102,14 @@ export class S3Writer implements TargetWriter {
     this.#upload ??= await this.#begin();
     const number = this.#etags.length + 1;
     const { body, digests } = part.finish();
-    const found = this.#there.get(number);
+    const found = this.#existingParts.get(number);
     if (found?.bytes === body.length && found.etag === digests.md5.toString('hex')) this.#etags.push(found.etag);
     else {
       const query = { partNumber: String(number), uploadId: this.#upload.id };
       const { headers } = await this.#client.ask({ method: 'PUT', key: this.#key, query, body, digests });
       this.#etags.push((headers.get('etag') ?? '').replaceAll('"', ''));
     }
-    this.#spare = part.memory;
+    this.#spareBuffer = part.memory;
   }
 
   async #begin(): Promise<Upload> {
@@ -118,8 +118,8 @@ export class S3Writer implements TargetWriter {
     const last = begun.pop();
     for (const upload of begun) await abortUpload(client, upload);
     if (last !== undefined) {
-      this.#there = await listParts(client, last);
-      if (this.#there.size > 0) return last;
+      this.#existingParts = await listParts(client, last);
+      if (this.#existingParts.size > 0) return last;
       await abortUpload(client, last);
     }
     const headers = client.location.objectHeaders;

@@ -25,7 +25,7 @@ export function textIn(xml: string, name: string): string {
 }
 
 /** Returns whether the document has an element of that name and is not cut off, which is so when its root element is closed. */
-export function isWholeWith(xml: string, name: string): boolean {
+export function isCompleteWithElement(xml: string, name: string): boolean {
   const root = /<([\w:]+)[\s>]/.exec(xml)?.[1];
   return xml.trimEnd().endsWith(`</${root}>`) && elementsIn(xml, name).length > 0;
 }

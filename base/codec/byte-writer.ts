@@ -1,7 +1,7 @@
 /** A growable buffer for encoding binary records, with the number formats of TiKV and TiDB. */
 
 import { assert } from '../assert.ts';
-import { partOf, utf8Room, writeUtf8 } from './bytes.ts';
+import { maxUtf8Bytes, partOf, writeUtf8 } from './bytes.ts';
 import { writeUvarint } from './varint.ts';
 
 const INITIAL_BYTES = 64;
@@ -139,7 +139,7 @@ export class ByteWriter {
   }
 
   utf8(value: string): this {
-    this.#reserve(utf8Room(value));
+    this.#reserve(maxUtf8Bytes(value));
     this.#length += writeUtf8(this.#bytes, this.#length, value);
     return this;
   }

@@ -33,10 +33,10 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** Up to this length, a JavaScript loop copies faster than a native call. */
-const LOOPED_BYTES = 384;
+const MAX_LOOP_COPY_BYTES = 384;
 
 export function copyBytes(source: DataView, from: number, target: DataView, to: number, length: number): void {
-  if (length > LOOPED_BYTES) {
+  if (length > MAX_LOOP_COPY_BYTES) {
     new View(target.buffer, target.byteOffset + to, length).set(
       new View(source.buffer, source.byteOffset + from, length),
     );
@@ -63,11 +63,11 @@ const LONG_TEXT = 4096;
  * Returns the space to reserve for text in UTF-8. It is exact for long text, because V8 runs a full garbage collection
  * whenever buffers have grown by some tens of megabytes, even if they are never filled.
  */
-export function utf8Room(text: string): number {
+export function maxUtf8Bytes(text: string): number {
   return text.length < LONG_TEXT ? 3 * text.length : Buffer.byteLength(text);
 }
 
-/** Returns the number of bytes written. The caller must reserve `utf8Room` bytes. */
+/** Returns the number of bytes written. The caller must reserve `maxUtf8Bytes` bytes. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
   return utf8Write.call(bytes, text, at, bytes.length - at);
 }

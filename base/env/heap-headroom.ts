@@ -10,7 +10,7 @@ import type { Host } from './env.ts';
 const MEGABYTE = 1024 * 1024;
 
 /** The part of the heap limit that belongs to the young generation and is not available to long-lived objects. */
-export const YOUNG_BYTES = 48 * MEGABYTE;
+export const YOUNG_GENERATION_BYTES = 48 * MEGABYTE;
 
 /**
  * How much of the old generation must stay free. V8 aborts long before the heap is full: above 80 percent, once garbage
@@ -24,30 +24,30 @@ interface Margin {
 /**
  * Reaching the SHORT margin triggers a garbage collection. The objects that survive it must leave the FULL margin free.
  */
-const SHORT: Margin = { share: 0.2, mostBytes: 256 * MEGABYTE };
-const FULL: Margin = { share: 0.3, mostBytes: 384 * MEGABYTE };
+const SHORT_MARGIN: Margin = { share: 0.2, mostBytes: 256 * MEGABYTE };
+const FULL_MARGIN: Margin = { share: 0.3, mostBytes: 384 * MEGABYTE };
 /** Operators spill at this margin, which leaves them room to finish before the FULL one is reached. */
-const TIGHT: Margin = { share: 0.45, mostBytes: 768 * MEGABYTE };
+const SPILL_MARGIN: Margin = { share: 0.45, mostBytes: 768 * MEGABYTE };
 
-function touches({ share, mostBytes }: Margin, host: Host, moreBytes: number): boolean {
-  const oldBytes = Math.max(host.heapLimitBytes - YOUNG_BYTES, host.heapLimitBytes / 2);
+function reachesMargin({ share, mostBytes }: Margin, host: Host, moreBytes: number): boolean {
+  const oldBytes = Math.max(host.heapLimitBytes - YOUNG_GENERATION_BYTES, host.heapLimitBytes / 2);
   return host.heapUsedBytes() + moreBytes > oldBytes - Math.min(mostBytes, share * oldBytes);
 }
 
 /** A cache that is dropped only if a garbage collection frees too little and a statement would otherwise fail. */
-export interface Keeper {
+export interface HeapCache {
   /** Drops the cached data. Returns whether there was any. */
   giveUp(): boolean;
 }
 
-const keepers = new Set<WeakRef<Keeper>>();
-const goneKeepers = new FinalizationRegistry<WeakRef<Keeper>>((keeper) => keepers.delete(keeper));
+const heapCaches = new Set<WeakRef<HeapCache>>();
+const cacheFinalizer = new FinalizationRegistry<WeakRef<HeapCache>>((keeper) => heapCaches.delete(keeper));
 
 /** Registers a cache. The reference is weak, so it need not be unregistered. */
-export function registerHeapCache(keeper: Keeper): void {
+export function registerHeapCache(keeper: HeapCache): void {
   const reference = new WeakRef(keeper);
-  keepers.add(reference);
-  goneKeepers.register(keeper, reference);
+  heapCaches.add(reference);
+  cacheFinalizer.register(keeper, reference);
 }
 
 /**
@@ -55,22 +55,22 @@ export function registerHeapCache(keeper: Keeper): void {
  * collection. Otherwise it is cheap.
  */
 export function hasHeapHeadroom(host: Host, bytes: number): boolean {
-  if (!touches(SHORT, host, bytes)) return true;
+  if (!reachesMargin(SHORT_MARGIN, host, bytes)) return true;
   forgetSoftMaps();
   host.collectGarbage?.();
-  if (!touches(FULL, host, bytes)) return true;
+  if (!reachesMargin(FULL_MARGIN, host, bytes)) return true;
   let wasAnyKept = false;
-  for (const keeper of keepers) if (keeper.deref()?.giveUp() === true) wasAnyKept = true;
+  for (const keeper of heapCaches) if (keeper.deref()?.giveUp() === true) wasAnyKept = true;
   if (wasAnyKept) host.collectGarbage?.();
-  return !touches(FULL, host, bytes);
+  return !reachesMargin(FULL_MARGIN, host, bytes);
 }
 
 /** Returns whether operators should spill to disk, whatever the memory trackers say. */
 export function isHeapTight(host: Host): boolean {
-  return touches(TIGHT, host, 0);
+  return reachesMargin(SPILL_MARGIN, host, 0);
 }
 
 /** Clears the soft maps if the heap is nearly full. For callers that allocate little and continue in any case. */
 export function relieveHeap(host: Host): void {
-  if (touches(SHORT, host, 0)) forgetSoftMaps();
+  if (reachesMargin(SHORT_MARGIN, host, 0)) forgetSoftMaps();
 }

@@ -20,7 +20,7 @@ export interface PeriodicTaskOptions {
 export class PeriodicTask {
   readonly #options: PeriodicTaskOptions;
   #timer: TimerHandle | undefined;
-  #underWay: Promise<void> | undefined;
+  #currentRun: Promise<void> | undefined;
   #isClosed = false;
   /** True between two rounds. */
   #isWaiting = false;
@@ -67,7 +67,7 @@ export class PeriodicTask {
 
   /** Resolves when the running round has finished, whether or not it failed. */
   async untilIdle(): Promise<void> {
-    await this.#underWay;
+    await this.#currentRun;
   }
 
   #run(): void {
@@ -78,7 +78,7 @@ export class PeriodicTask {
       this.start();
       return;
     }
-    this.#underWay = round.then(
+    this.#currentRun = round.then(
       () => this.start(),
       (error: unknown) => {
         reportIfBug(error);

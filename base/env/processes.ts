@@ -2,7 +2,7 @@
 
 import type { Connection } from './env.ts';
 
-export interface ProcessEnding {
+export interface ProcessExit {
   /** The exit code, or undefined if a signal ended the process. */
   readonly code: number | undefined;
   readonly signal: string | undefined;
@@ -26,7 +26,7 @@ export interface ChildProcess {
   /** Kills the process immediately. */
   kill(): void;
   /** Resolves when the process has exited, or if it could not be started. */
-  readonly ending: Promise<ProcessEnding>;
+  readonly ending: Promise<ProcessExit>;
 }
 
 export interface Processes {

@@ -3,7 +3,7 @@
  * cloning, except for a SharedArrayBuffer, which both threads then refer to.
  */
 
-import type { ProcessEnding } from './processes.ts';
+import type { ProcessExit } from './processes.ts';
 
 export interface ThreadPort {
   /** The buffers in `moved` are transferred instead of copied, and become empty in this thread. */
@@ -16,7 +16,7 @@ export interface ThreadPort {
 
 export interface Thread extends ThreadPort {
   /** Resolves when the thread has exited. */
-  readonly ending: Promise<ProcessEnding>;
+  readonly ending: Promise<ProcessExit>;
 }
 
 /** A thread's link to the thread that started it. */

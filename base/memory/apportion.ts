@@ -1,6 +1,6 @@
 /** Divides an amount among claims in proportion to their weights, within a lower and an upper bound for each. */
 
-export interface Claim {
+export interface ShareRequest {
   readonly weight: number;
   readonly min: number;
   /** It takes precedence over `min`. The default is no bound. */
@@ -13,7 +13,7 @@ const BISECTIONS = 64;
  * Returns the whole amount of each claim. What an upper bound leaves over goes to the other claims. The amounts exceed
  * `total` only if the lower bounds do.
  */
-export function apportion(total: number, claims: readonly Claim[]): readonly number[] {
+export function apportion(total: number, claims: readonly ShareRequest[]): readonly number[] {
   const amountsAt = (unit: number): readonly number[] =>
     claims.map(({ weight, min, max = Number.POSITIVE_INFINITY }) =>
       Math.floor(Math.min(max, Math.max(min, weight * unit))),

@@ -4,7 +4,7 @@
  * budget to the others. All sizes are whole MiB. docs/memory.md has the results for some budgets.
  */
 
-import { apportion, type Claim } from './apportion.ts';
+import { apportion, type ShareRequest } from './apportion.ts';
 
 /** The smallest budget of a server with all parts. */
 export const MIN_SERVER_BUDGET_MB = 512;
@@ -69,7 +69,7 @@ export interface MemoryPlan {
   readonly columnarHeapMb: number;
 }
 
-const ABSENT: Claim = { weight: 0, min: 0 };
+const ABSENT: ShareRequest = { weight: 0, min: 0 };
 
 /** The range cache has an object in the heap for each page, so it is limited to this multiple of the heap. */
 const CACHE_PER_HEAP = 4;
@@ -87,17 +87,17 @@ const FIRST_HELPER_SHARE = 5 / 8;
 /** With less for all helpers, a query has far more memory in the server than it would have in a helper. */
 const HEAVY_HELPERS_MB = 320;
 
-function fixedOr(sizeMb: number, claim: Claim, partMb = sizeMb): Claim {
+function fixedOr(sizeMb: number, claim: ShareRequest, partMb = sizeMb): ShareRequest {
   return sizeMb > 0 ? { weight: 0, min: Math.ceil(partMb) } : claim;
 }
 
-function claimsOf(
+function shareRequestsOf(
   { hasSql, store, hasHelpers, hasColumnar }: MemoryNeeds,
   { heapMb = 0, rangeCacheMb = 0, blockCacheMb = 0, childHeapMb = 0, columnarDataMb = 0 }: MemoryOverrides,
   heapLimitMb: number,
-): Readonly<Record<keyof MemoryParts, Claim>> {
-  const onDisk = (claim: Claim): Claim => (store === 'disk' ? claim : ABSENT);
-  const child = (claim: Claim): Claim => fixedOr(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
+): Readonly<Record<keyof MemoryParts, ShareRequest>> {
+  const onDisk = (claim: ShareRequest): ShareRequest => (store === 'disk' ? claim : ABSENT);
+  const child = (claim: ShareRequest): ShareRequest => fixedOr(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
   const maxCacheMb = CACHE_PER_HEAP * heapLimitMb;
   const maxChildMb = MAX_CHILD_HEAP_MB + CHILD_OVERHEAD_MB;
   return {
@@ -138,7 +138,7 @@ export function planMemory(
   needs: MemoryNeeds,
   overrides: MemoryOverrides = {},
 ): MemoryPlan {
-  const claims = claimsOf(needs, overrides, heapLimitMb);
+  const claims = shareRequestsOf(needs, overrides, heapLimitMb);
   const sizes = apportion(budgetMb, Object.values(claims));
   const entries = Object.keys(claims).map((name, at) => [name, sizes[at]]);
   const parts = Object.fromEntries(entries) as Record<keyof MemoryParts, number>;

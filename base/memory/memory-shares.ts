@@ -13,7 +13,7 @@ const IDLE_BYTES = 64 * MEGABYTE;
 const MIN_SHARED_BYTES = 32 * MEGABYTE;
 
 /** The least share of the machine's memory that is left for use outside the heap. */
-const OUTSIDE_SHARE = 0.3;
+const OFF_HEAP_SHARE = 0.3;
 const STATEMENTS_SHARE = 0.35;
 /** The share of the statements' memory that a single one may use. */
 const ONE_STATEMENT_SHARE = 0.75;
@@ -56,7 +56,7 @@ export function memoryShares({
   memoryBytes,
   budget,
 }: Pick<Host, 'heapLimitBytes' | 'memoryBytes' | 'budget'>): MemoryShares {
-  const usableBytes = Math.min(heapLimitBytes, memoryBytes * (1 - OUTSIDE_SHARE));
+  const usableBytes = Math.min(heapLimitBytes, memoryBytes * (1 - OFF_HEAP_SHARE));
   const shared = sharedOf(Math.min(usableBytes, budget?.heapBytes ?? usableBytes));
   const statementsBytes = Math.floor(shared * STATEMENTS_SHARE);
   const totalBytes = budget?.totalBytes ?? memoryBytes;

@@ -8,7 +8,7 @@ import { connect, type Server, type Socket } from 'node:net';
 import { reportIfBug } from '../bugs.ts';
 import type { Timers } from '../env/env.ts';
 import type { ClientSecurity } from './client-security.ts';
-import { ALIVE, DirectStream, frameOf, HEADER_BYTES, OPEN } from './direct-stream.ts';
+import { DirectStream, frameOf, HEADER_BYTES, KEEPALIVE, OPEN } from './direct-stream.ts';
 import { HealthDefinition } from './generated/health.ts';
 import { HANDSHAKE_TIMEOUT_MS } from './limits.ts';
 import { rpcErrorOf } from './rpc-error.ts';
@@ -51,7 +51,7 @@ export async function openDirect(
   socket?.write(frameOf(OPEN, Buffer.from(path)));
   const answer = socket && (await readBytes(socket, HEADER_BYTES));
   timeout.cancel();
-  if (answer?.equals(frameOf(ALIVE)) === true) return socket;
+  if (answer?.equals(frameOf(KEEPALIVE)) === true) return socket;
   plain.destroy();
   return undefined;
 }
@@ -114,7 +114,7 @@ export class DirectAcceptor {
       socket.unshift(header);
     } else if (handler === undefined) socket.destroy();
     else {
-      socket.write(frameOf(ALIVE));
+      socket.write(frameOf(KEEPALIVE));
       handler(socket);
     }
     return isGrpc;

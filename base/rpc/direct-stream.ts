@@ -24,7 +24,7 @@ const MESSAGE = 1;
 const END = 2;
 /** The server has ended the call. The payload is a gRPC status code in one byte, and its message. */
 const STATUS = 3;
-export const ALIVE = 4;
+export const KEEPALIVE = 4;
 export const HEADER_BYTES = 5;
 const MAX_SILENT_CHECKS = 1 + CLIENT_KEEPALIVE_TIMEOUT_MS / CLIENT_KEEPALIVE_TIME_MS;
 const NO_BYTES: Buffer = Buffer.alloc(0);
@@ -62,7 +62,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   #outcome: { readonly error: RpcError | undefined } | undefined;
   #isClosed = false;
   /** The client has sent data after the server's last frame. */
-  #isAnswerDue = false;
+  #isResponseDue = false;
   #silentChecks = 0;
   #nextCheck: TimerHandle | undefined;
 
@@ -130,7 +130,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   pause(): void {
     this.#isPaused = true;
     this.#socket.pause();
-    if (!this.#isClient && this.#outcome === undefined) this.#expectAnswer();
+    if (!this.#isClient && this.#outcome === undefined) this.#expectResponse();
   }
 
   resume(): void {
@@ -153,8 +153,8 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   }
 
   #write(frame: Buffer): boolean {
-    if (this.#isClient) this.#expectAnswer();
-    else this.#isAnswerDue = false;
+    if (this.#isClient) this.#expectResponse();
+    else this.#isResponseDue = false;
     const taken = this.#isPlain ? writeDirectly(this.#socket, frame, frame.length) : 0;
     return taken === frame.length || this.#socket.write(frame.subarray(taken));
   }
@@ -186,9 +186,9 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   #receive(chunk: Buffer): void {
     if (this.#outcome !== undefined) return;
     if (this.#isClient) {
-      this.#isAnswerDue = false;
+      this.#isResponseDue = false;
       this.#silentChecks = 0;
-    } else this.#expectAnswer();
+    } else this.#expectResponse();
     this.#chunks.push(chunk);
     this.#bufferedBytes += chunk.length;
     this.#deliver();
@@ -216,7 +216,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     if (type === MESSAGE) this.#handleMessage(payload);
     else if (type === END && !this.#isClient) for (const listener of this.#endListeners) listener();
     else if (type === STATUS && this.#isClient) this.#handleStatus(payload);
-    else if (type !== ALIVE) this.cancel(new RpcError('internal', `unexpected frame type ${type}`));
+    else if (type !== KEEPALIVE) this.cancel(new RpcError('internal', `unexpected frame type ${type}`));
   }
 
   #handleMessage(payload: Buffer): void {
@@ -237,8 +237,8 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     this.#drop(code === 0 ? undefined : rpcErrorOf(failure()));
   }
 
-  #expectAnswer(): void {
-    this.#isAnswerDue = true;
+  #expectResponse(): void {
+    this.#isResponseDue = true;
     this.#nextCheck ??= this.#timers.after(CLIENT_KEEPALIVE_TIME_MS, () => this.#check());
   }
 
@@ -247,12 +247,12 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     this.#nextCheck = undefined;
     if (this.#outcome !== undefined) return;
     if (!this.#isClient) {
-      if (this.#isAnswerDue && !this.#socket.writableNeedDrain) this.#write(frameOf(ALIVE));
+      if (this.#isResponseDue && !this.#socket.writableNeedDrain) this.#write(frameOf(KEEPALIVE));
       // A paused server does not notice that the client sends more.
-      if (this.#isPaused) this.#expectAnswer();
-    } else if (this.#isAnswerDue) {
+      if (this.#isPaused) this.#expectResponse();
+    } else if (this.#isResponseDue) {
       if (!this.#isPaused) this.#silentChecks++;
-      if (this.#silentChecks < MAX_SILENT_CHECKS) this.#expectAnswer();
+      if (this.#silentChecks < MAX_SILENT_CHECKS) this.#expectResponse();
       else this.#drop(new RpcError('unavailable', `${this.peer} does not respond`));
     }
   }

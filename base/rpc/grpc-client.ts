@@ -187,7 +187,7 @@ export class GrpcChannel {
     }
     if (method.requestStream) {
       return (options?: CallOptions) => {
-        const { promise, callback } = settled(this.#security);
+        const { promise, callback } = pendingResponse(this.#security);
         const call = this.#client.makeClientStreamRequest(
           path,
           serialize,
@@ -207,7 +207,7 @@ export class GrpcChannel {
       };
     }
     return (request: Message, options: CallOptions) => {
-      const { promise, callback } = settled(this.#security);
+      const { promise, callback } = pendingResponse(this.#security);
       this.#client.makeUnaryRequest(
         path,
         serialize,
@@ -267,7 +267,7 @@ function streamOf(
   return stream;
 }
 
-function settled(security: ClientSecurity): {
+function pendingResponse(security: ClientSecurity): {
   readonly promise: Promise<Message>;
   readonly callback: (error: Error | null, value?: Message) => void;
 } {

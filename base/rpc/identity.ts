@@ -62,9 +62,9 @@ export class IdentityGuard {
     if (clusterId === undefined && (cluster ?? call.header(PD_HEADER)) !== undefined && !path.endsWith('/GetMembers'))
       this.expectedBy = call.peer;
     if (cluster === undefined && call.header(PD_HEADER) === undefined && this.#options.isRequired?.(path) === true)
-      return this.#foreign(call.peer, 'one that runs an earlier version of Shoal');
+      return this.#wrongClusterError(call.peer, 'one that runs an earlier version of Shoal');
     if (cluster !== undefined && clusterId !== undefined && cluster !== String(clusterId))
-      return this.#foreign(call.peer, cluster.slice(0, MAX_SHOWN_LENGTH));
+      return this.#wrongClusterError(call.peer, cluster.slice(0, MAX_SHOWN_LENGTH));
     const store = call.header(STORE_HEADER);
     if (store === undefined || storeId === undefined || store === String(storeId)) return undefined;
     return new RpcError('failed-precondition', `this is store ${storeId}, not ${store.slice(0, MAX_SHOWN_LENGTH)}`);
@@ -74,10 +74,10 @@ export class IdentityGuard {
   checkClusterId(clusterId: bigint, peer: string): RpcError | undefined {
     if (clusterId === 0n) return undefined;
     const own = this.#options.own().clusterId;
-    return own === undefined || own === clusterId ? undefined : this.#foreign(peer, String(clusterId));
+    return own === undefined || own === clusterId ? undefined : this.#wrongClusterError(peer, String(clusterId));
   }
 
-  #foreign(peer: string, theirs: string): RpcError {
+  #wrongClusterError(peer: string, theirs: string): RpcError {
     const { own, clock, logger } = this.#options;
     const clusterId = String(own().clusterId);
     this.foreignRequests++;

@@ -8,7 +8,7 @@ import { partOf } from '../codec/bytes.ts';
 
 const SMALL = 0x8000_0000n;
 /** A larger buffer is released, so that one large message does not hold memory forever. */
-const KEPT_BYTES = 1024 * 1024;
+const MAX_RETAINED_BYTES = 1024 * 1024;
 const ONE_BYTE_NUMBERS = Array.from({ length: 0x80 }, (_, number) => BigInt(number));
 
 class MessageWriter extends BinaryWriter {
@@ -58,7 +58,7 @@ export function encodeMessage<T>(
   try {
     for (let i = 0; i < headerBytes; i++) shared.bool(false);
     const bytes = type.encode(message, shared).finish();
-    if (bytes.length > KEPT_BYTES) shared = new MessageWriter();
+    if (bytes.length > MAX_RETAINED_BYTES) shared = new MessageWriter();
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   } catch (error) {
     shared = new MessageWriter();

@@ -29,7 +29,7 @@ export class TemporaryFiles {
   readonly #options: TemporaryFilesOptions;
   readonly #open = new Set<TemporaryFile>();
   #directory: Promise<void> | undefined;
-  #made = 0;
+  #createdCount = 0;
   #usedBytes = 0;
 
   constructor(disk: Disk, options: TemporaryFilesOptions) {
@@ -55,12 +55,12 @@ export class TemporaryFiles {
 
   /** The number of files created since the start. */
   get madeCount(): number {
-    return this.#made;
+    return this.#createdCount;
   }
 
   /** Returns an empty file. It is created on disk when its first buffer is full. */
   create(): TemporaryFile {
-    const path = `${this.#options.directory}/${++this.#made}.tmp`;
+    const path = `${this.#options.directory}/${++this.#createdCount}.tmp`;
     const file = new TemporaryFile(path, {
       open: () => this.#openFile(path),
       grow: (bytes) => this.#grow(path, bytes),
@@ -161,10 +161,10 @@ export class TemporaryFile {
     const offset = this.#sizeBytes;
     this.#sizeBytes += bytes.byteLength;
     if (bytes.byteLength >= BUFFER_BYTES / 4) {
-      this.#passBuffer();
+      this.#enqueueBuffer();
       this.#waiting.push({ offset, bytes });
     } else {
-      if (this.#bufferedBytes + bytes.byteLength > BUFFER_BYTES) this.#passBuffer();
+      if (this.#bufferedBytes + bytes.byteLength > BUFFER_BYTES) this.#enqueueBuffer();
       this.#buffer ??= { offset, bytes: new Uint8Array(BUFFER_BYTES) };
       this.#buffer.bytes.set(bytes, this.#bufferedBytes);
       this.#bufferedBytes += bytes.byteLength;
@@ -189,7 +189,7 @@ export class TemporaryFile {
       const start = offset - chunk.offset;
       if (start >= 0 && start + length <= chunk.bytes.byteLength) return chunk.bytes.subarray(start, start + length);
     }
-    this.#passBuffer();
+    this.#enqueueBuffer();
     this.#startWriting();
     return defined(this.#writing, 'a write must be in progress').then(() => this.#readDisk(offset, length));
   }
@@ -228,7 +228,7 @@ export class TemporaryFile {
     assertOpen(!this.#isClosed, 'the temporary file is closed');
   }
 
-  #passBuffer(): void {
+  #enqueueBuffer(): void {
     if (this.#buffer === undefined) return;
     this.#waiting.push({ offset: this.#buffer.offset, bytes: this.#buffer.bytes.subarray(0, this.#bufferedBytes) });
     this.#buffer = undefined;

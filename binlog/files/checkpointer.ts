@@ -33,7 +33,7 @@ const IDLE_INTERVAL_MS = 30_000;
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
   readonly #log: CheckpointedLog;
-  readonly #rounds: PeriodicTask;
+  readonly #periodicTask: PeriodicTask;
   #saved: Checkpoint;
   #marked: Checkpoint | undefined;
   #saving: Promise<void> | undefined;
@@ -46,7 +46,7 @@ export class Checkpointer {
     this.#options = options;
     this.#saved = saved;
     this.#log = log;
-    this.#rounds = new PeriodicTask({
+    this.#periodicTask = new PeriodicTask({
       timers: options.timers,
       intervalMs: INTERVAL_MS,
       round: () => this.save().then(() => log.saved()),
@@ -65,13 +65,13 @@ export class Checkpointer {
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#periodicTask.start();
   }
 
   /** Stops the periodic task. `save` can still be called. */
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#periodicTask.close();
+    await this.#periodicTask.untilIdle();
   }
 
   /** Marks a checkpoint, which is saved once all events before it are on disk. */

@@ -14,7 +14,7 @@ export interface DependencyState {
   readonly writers: readonly (readonly [string, number])[];
 }
 
-const MAX_NAMES = 25_000;
+const MAX_WRITE_SET_HISTORY = 25_000;
 
 export class Dependencies {
   #second = 0;
@@ -61,7 +61,7 @@ export class Dependencies {
       last = Math.max(last, this.#writers.get(name) ?? 0);
       this.#writers.set(name, sequence);
     }
-    if (this.#writers.size > MAX_NAMES) this.#begin(sequence, second);
+    if (this.#writers.size > MAX_WRITE_SET_HISTORY) this.#begin(sequence, second);
     return last;
   }
 

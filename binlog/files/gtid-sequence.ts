@@ -14,13 +14,13 @@ export class GtidSequence {
   /** The next GTID number for this server. All lower numbers are taken. */
   #next: bigint;
   /** The GTIDs that other servers assigned, and those with tags. */
-  #foreign: GtidSet;
+  #foreignGtids: GtidSet;
 
   constructor(source: string, next: bigint, foreign: GtidSet) {
     this.#source = source;
     this.#sourceBytes = sourceBytes(source);
     this.#next = next;
-    this.#foreign = foreign;
+    this.#foreignGtids = foreign;
   }
 
   get next(): bigint {
@@ -28,16 +28,16 @@ export class GtidSequence {
   }
 
   get foreign(): GtidSet {
-    return this.#foreign;
+    return this.#foreignGtids;
   }
 
   get all(): GtidSet {
-    return this.#foreign.union(GtidSet.of(this.#source, 1n, this.#next - 1n));
+    return this.#foreignGtids.union(GtidSet.of(this.#source, 1n, this.#next - 1n));
   }
 
   /** Adds the GTIDs of transactions that were applied without passing through the binlog. */
   adopt(gtids: GtidSet): void {
-    this.#foreign = this.#foreign.union(gtids);
+    this.#foreignGtids = this.#foreignGtids.union(gtids);
   }
 
   /**
@@ -47,20 +47,20 @@ export class GtidSequence {
   take(given: LogEntry['gtid']): Pick<GtidEvent, 'source' | 'tag' | 'number'> {
     const wanted = given !== undefined && 'tag' in given ? this.#nextWithTag(given.tag) : given;
     if (wanted !== undefined && !this.#isTaken(wanted.source, wanted.number)) {
-      this.#foreign = this.#foreign.union(GtidSet.of(wanted.source, wanted.number, wanted.number));
+      this.#foreignGtids = this.#foreignGtids.union(GtidSet.of(wanted.source, wanted.number, wanted.number));
       const [uuid = '', tag] = wanted.source.split(':');
       return { source: sourceBytes(uuid), tag, number: wanted.number };
     }
-    while (!this.#foreign.isEmpty && this.#foreign.has(this.#source, this.#next)) this.#next++;
+    while (!this.#foreignGtids.isEmpty && this.#foreignGtids.has(this.#source, this.#next)) this.#next++;
     return { source: this.#sourceBytes, number: this.#next++ };
   }
 
   #nextWithTag(tag: string): Gtid {
     const source = taggedSource(this.#source, tag);
-    return { source, number: this.#foreign.firstUnused(source) };
+    return { source, number: this.#foreignGtids.firstUnused(source) };
   }
 
   #isTaken(source: string, number: bigint): boolean {
-    return (source === this.#source && number < this.#next) || this.#foreign.has(source, number);
+    return (source === this.#source && number < this.#next) || this.#foreignGtids.has(source, number);
   }
 }

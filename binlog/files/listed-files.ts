@@ -105,10 +105,10 @@ export async function truncateToCheckpoint(
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
     if (number > file) await disk.remove(`${directory}/${logName(number)}`);
   }
-  await cutFile(disk, `${directory}/${logName(file)}`, position);
+  await truncateFile(disk, `${directory}/${logName(file)}`, position);
 }
 
-async function cutFile(disk: Disk, path: string, position: number): Promise<void> {
+async function truncateFile(disk: Disk, path: string, position: number): Promise<void> {
   const file = await disk.open(path, { create: false });
   try {
     await file.truncate(position);
@@ -124,7 +124,7 @@ export async function readHead(disk: Disk, directory: string, number: number): P
     const end = await file.size();
     for (let length = HEAD_BYTES; ; length *= 8) {
       const head = Buffer.from(await file.read(0, length));
-      const facts = factsOf(head);
+      const facts = parseFileHead(head);
       if (facts !== undefined) return { number, end, ...facts };
       if (head.length < length) throw new DamagedLog(`${file.path} has no valid binlog file header`);
     }
@@ -134,7 +134,7 @@ export async function readHead(disk: Disk, directory: string, number: number): P
 }
 
 /** Returns undefined if `head` does not contain the complete PREVIOUS_GTIDS event. */
-function factsOf(head: Buffer): Omit<ListedFile, 'number' | 'end'> | undefined {
+function parseFileHead(head: Buffer): Omit<ListedFile, 'number' | 'end'> | undefined {
   let allowsTags = false;
   try {
     for (const event of readEvents(head)) {

@@ -46,7 +46,7 @@ import { logName, MAIN_LOG } from './log-names.ts';
 import { beginsWithEvent, LogReader } from './log-reader.ts';
 import { LogTail, type LogTailOptions } from './log-tail.ts';
 import { GtidRuns, type LoggedTransaction, visitTransactions } from './logged-transactions.ts';
-import { type Place, PositionIndex } from './position-index.ts';
+import { type IndexedPosition, PositionIndex } from './position-index.ts';
 import { recoverLog } from './recover-log.ts';
 import { SlotFiles, type SlotFilesOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
@@ -95,7 +95,7 @@ export class LogFiles {
   readonly #checkpoints: Checkpointer;
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<LogReader>();
-  readonly #places = new PositionIndex();
+  readonly #positionIndex = new PositionIndex();
   readonly #slots: SlotFiles;
   readonly #out = new EventBuffer();
   /** The number of transactions in the last file. */
@@ -112,7 +112,7 @@ export class LogFiles {
   /** The commit timestamp of the last transaction in the files. After a restart it may be later than that. */
   #lastCommitTs: Ts;
   /** True while a transaction is partly written. If it failed, the binlog can only be closed. */
-  #isInside = false;
+  #isMidTransaction = false;
   #isClosed = false;
   /** The corruption scan of the files that existed at startup. */
   #damageScan: Promise<void> = Promise.resolve();
@@ -151,7 +151,7 @@ export class LogFiles {
     const log = new LogFiles(options, kept?.files ?? [], kept?.checkpoint ?? emptyCheckpoint(options));
     if (kept === undefined) await log.#begin(options);
     log.#checkpoints.start();
-    log.#damageScan = log.#lookForDamage();
+    log.#damageScan = log.#scanForCorruption();
     return log;
   }
 
@@ -238,7 +238,7 @@ export class LogFiles {
   /** Records that every transaction committed up to `ts` has been appended. */
   reached(ts: Ts): void {
     if (ts < this.#ts) return;
-    assert(!this.#isInside, 'a transaction is still being appended');
+    assert(!this.#isMidTransaction, 'a transaction is still being appended');
     this.#ts = ts;
     this.#isWhole = true;
     this.#markIfSmall(ts, ts);
@@ -279,7 +279,7 @@ export class LogFiles {
   }
 
   /** Scans the older files for corruption, newest first. The current file was checked when it was opened. */
-  async #lookForDamage(): Promise<void> {
+  async #scanForCorruption(): Promise<void> {
     const { timers } = this.#options;
     for (const file of this.#files.slice(0, -1).reverse()) {
       const goOn = (): Promise<boolean> => pause(timers, SCAN_PAUSE_MS).then(() => !this.#isClosed);
@@ -297,14 +297,17 @@ export class LogFiles {
   }
 
   #advanceTo(commitTs: Ts): void {
-    assert(!this.#isInside && commitTs >= this.#ts, 'transactions must be appended one at a time, in commit order');
+    assert(
+      !this.#isMidTransaction && commitTs >= this.#ts,
+      'transactions must be appended one at a time, in commit order',
+    );
     if (commitTs > this.#ts) this.#markIfSmall((commitTs - 1n) as Ts, commitTs);
     this.#ts = commitTs;
     this.#isWhole = false;
   }
 
   async #appendLong(entry: LogEntry, first: ValueOrPromise<Buffer>): Promise<void> {
-    this.#isInside = true;
+    this.#isMidTransaction = true;
     try {
       this.#putGtid(entry);
       let bytes = 0;
@@ -317,15 +320,19 @@ export class LogFiles {
     } finally {
       entry.close();
     }
-    this.#isInside = false;
+    this.#isMidTransaction = false;
     await this.#finishTransaction();
   }
 
   #finishTransaction(): ValueOrPromise<void> {
     this.#last().end = this.#tail.position;
     this.#lastCommitTs = this.#ts;
-    if (this.#places.isWanted(this.#last().number, this.#last().end)) {
-      this.#places.add(this.#last().number, { position: this.#last().end, ts: this.#ts, executed: this.executed });
+    if (this.#positionIndex.isWanted(this.#last().number, this.#last().end)) {
+      this.#positionIndex.add(this.#last().number, {
+        position: this.#last().end,
+        ts: this.#ts,
+        executed: this.executed,
+      });
     }
     if (this.#last().end >= this.#settings.maxFileBytes) this.#beginNextFile();
     this.#wake();
@@ -397,16 +404,17 @@ export class LogFiles {
   }
 
   #markNow(): void {
-    if (this.#isWhole && this.#checkpoints.isWanted) this.#mark(this.#ts);
+    if (this.#isWhole && this.#checkpoints.isWanted) this.#markCheckpoint(this.#ts);
   }
 
   /** Marks a checkpoint only if it needs no dependency state, which is the case about once a second. */
   #markIfSmall(ts: Ts, nextTs: Ts): void {
-    if (this.#checkpoints.isWanted && this.#dependencies.isFresh(this.#sequence, secondsOf(nextTs))) this.#mark(ts);
+    if (this.#checkpoints.isWanted && this.#dependencies.isFresh(this.#sequence, secondsOf(nextTs)))
+      this.#markCheckpoint(ts);
   }
 
   /** Marks a checkpoint. The binlog must contain exactly the transactions up to `ts`. */
-  #mark(ts: Ts): void {
+  #markCheckpoint(ts: Ts): void {
     this.#checkpoints.mark({
       startTs: this.#options.startTs,
       ts,
@@ -471,7 +479,7 @@ export class LogFiles {
     this.#files.splice(0, gone.length);
     await this.#checkpoints.writeIndex();
     for (const { number: old } of gone) {
-      this.#places.forget(old);
+      this.#positionIndex.forget(old);
       await disk.remove(`${directory}/${logName(old)}`);
     }
   }
@@ -509,7 +517,7 @@ export class LogFiles {
     if (ts >= this.#lastCommitTs)
       return { file: this.#last().number, position: this.#last().end, executed: this.executed };
     for (const file of this.#files.toReversed()) {
-      const from = this.#places.last(file.number, (place) => place.ts <= ts);
+      const from = this.#positionIndex.last(file.number, (place) => place.ts <= ts);
       const place = await this.#scan(file, from, (transaction) => transaction.commitTs <= ts);
       if (place !== undefined) return { file: file.number, ...place };
     }
@@ -519,13 +527,13 @@ export class LogFiles {
 
   /** Returns the last indexed position in the file before which every transaction is in `gtids`. */
   placeWithin(file: number, gtids: GtidSet): number | undefined {
-    return this.#places.last(file, ({ executed }) => gtids.contains(executed))?.position;
+    return this.#positionIndex.last(file, ({ executed }) => gtids.contains(executed))?.position;
   }
 
   /** Returns the position after the last transaction that satisfies `isWanted`, or undefined if there is none. */
   async #scan(
     { number, previous }: ListedFile,
-    from: Place | undefined,
+    from: IndexedPosition | undefined,
     isWanted: (transaction: LoggedTransaction) => boolean,
   ): Promise<Pick<LogPlace, 'position' | 'executed'> | undefined> {
     const executed = new GtidRuns(from?.executed ?? previous);
@@ -535,8 +543,8 @@ export class LogFiles {
       if (!isWanted(transaction)) return false;
       executed.add(transaction);
       position = transaction.end;
-      if (this.#places.isWanted(number, position)) {
-        this.#places.add(number, { position, ts: transaction.commitTs, executed: executed.all });
+      if (this.#positionIndex.isWanted(number, position)) {
+        this.#positionIndex.add(number, { position, ts: transaction.commitTs, executed: executed.all });
       }
       return true;
     });

@@ -30,7 +30,7 @@ export interface LogContents {
   left?(reader: LogReader): void;
 }
 
-const PIECE_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 
 export class LogReader {
   readonly #contents: LogContents;
@@ -91,7 +91,7 @@ export class LogReader {
     const { disk, directory } = this.#contents;
     this.#open ??= await disk.open(`${directory}/${logName(this.#file)}`, { create: false });
     const position = this.#position;
-    let bytes = await this.#bytes(position, Math.min(PIECE_BYTES, end - position));
+    let bytes = await this.#bytes(position, Math.min(CHUNK_BYTES, end - position));
     const first = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32LE(LENGTH_AT);
     if (first > bytes.length && first <= end - position) bytes = await this.#bytes(position, first);
     const length = wholeEvents(bytes, position, logName(this.#file));
@@ -100,8 +100,8 @@ export class LogReader {
   }
 
   async #bytes(position: number, length: number): Promise<Buffer> {
-    this.#buffer ??= Buffer.allocUnsafeSlow(PIECE_BYTES);
-    const into = length <= PIECE_BYTES ? this.#buffer : undefined;
+    this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
+    const into = length <= CHUNK_BYTES ? this.#buffer : undefined;
     const bytes = await (this.#open as DiskFile).read(position, length, into);
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }

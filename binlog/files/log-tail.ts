@@ -50,11 +50,11 @@ export class LogTail {
   #position: number;
   #waitingBytes = 0;
   #unsyncedBytes = 0;
-  #lastPieceSync: Promise<void> | undefined;
+  #lastIncrementalSync: Promise<void> | undefined;
   #open: { readonly number: number; readonly file: DiskFile } | undefined;
   #writing: Promise<void> | undefined;
   #failure: unknown;
-  #isFull = false;
+  #isDiskFull = false;
   #failsWhenFull = false;
 
   /** Continues at `position` of `file`. Call `beginFile` to start a new file. */
@@ -71,7 +71,7 @@ export class LogTail {
 
   /** True while the binlog is waiting for free disk space. */
   get isFull(): boolean {
-    return this.#isFull;
+    return this.#isDiskFull;
   }
 
   /** Directs the following events to the start of a new file. */
@@ -85,7 +85,7 @@ export class LogTail {
    * immediately.
    */
   put(events: Uint8Array): Buffer {
-    this.#requireHealth();
+    this.#throwIfFailed();
     const last = this.#chunks.at(-1);
     const chunk = last !== undefined && this.#hasRoom(last, events.length) ? last : this.#addChunk(events.length);
     const from = chunk.length;
@@ -99,7 +99,7 @@ export class LogTail {
   /** Returns a promise to wait for if too many bytes are unwritten (backpressure). */
   room(): Promise<void> | undefined {
     if (this.#waitingBytes >= WRITE_BYTES) this.#startWriting();
-    return this.#waitingBytes > MAX_WAITING_BYTES ? this.#written() : undefined;
+    return this.#waitingBytes > MAX_WAITING_BYTES ? this.#waitUntilWritten() : undefined;
   }
 
   /** Returns events from `position` up to at most `end`, if they are still in memory. */
@@ -115,10 +115,10 @@ export class LogTail {
 
   /** Makes everything appended before the call durable. */
   async sync(): Promise<void> {
-    await this.#written();
+    await this.#waitUntilWritten();
     await this.#syncWritten();
     // Of two concurrent syncs, only one may report a failure, so wait for the other too.
-    await this.#lastPieceSync;
+    await this.#lastIncrementalSync;
   }
 
   async #syncWritten(): Promise<void> {
@@ -158,16 +158,16 @@ export class LogTail {
     return chunk;
   }
 
-  #requireHealth(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  async #written(): Promise<void> {
+  async #waitUntilWritten(): Promise<void> {
     while (this.#waitingBytes > 0 && this.#failure === undefined) {
       this.#startWriting();
       await this.#writing;
     }
-    this.#requireHealth();
+    this.#throwIfFailed();
   }
 
   /** Starts a background write. A failure is stored and thrown by the next operation. */
@@ -192,10 +192,10 @@ export class LogTail {
         this.#waitingBytes -= view.length;
         this.#unsyncedBytes += view.length;
       }
-      this.#forget();
+      this.#evictOldChunks();
       if (this.#unsyncedBytes < MAX_UNSYNCED_BYTES) continue;
-      this.#lastPieceSync = this.#syncWritten();
-      await this.#lastPieceSync;
+      this.#lastIncrementalSync = this.#syncWritten();
+      await this.#lastIncrementalSync;
     }
   }
 
@@ -205,7 +205,7 @@ export class LogTail {
     return this.#chunks.filter((chunk) => chunk.file === first?.file && chunk.written < chunk.length);
   }
 
-  #forget(): void {
+  #evictOldChunks(): void {
     let bytes = this.#chunks.reduce((sum, chunk) => sum + chunk.bytes.length, 0);
     while (bytes > (this.#options.recentBytes ?? DEFAULT_RECENT_BYTES) && this.#chunks.length > 1) {
       const [oldest] = this.#chunks as [Chunk];
@@ -244,14 +244,14 @@ export class LogTail {
           );
         }
         const result = await action();
-        if (this.#isFull) logger.info({ directory }, 'disk space is available again; resuming the binlog');
-        this.#isFull = false;
+        if (this.#isDiskFull) logger.info({ directory }, 'disk space is available again; resuming the binlog');
+        this.#isDiskFull = false;
         return result;
       } catch (error) {
         if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#failsWhenFull) throw error;
-        if (!this.#isFull)
+        if (!this.#isDiskFull)
           logger.error({ directory, err: error }, 'the disk is full; the binlog is paused until space is available');
-        this.#isFull = true;
+        this.#isDiskFull = true;
         await pause(timers, FULL_DISK_PAUSE_MS);
       }
     }

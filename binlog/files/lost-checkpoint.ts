@@ -33,7 +33,7 @@ export async function findCheckpoint(
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
     if (number > lastFile) continue;
     const file = await readHead(disk, directory, number).catch(ignoreDamage);
-    const last = file === undefined ? undefined : await lastPlace(log, file);
+    const last = file === undefined ? undefined : await findLastPosition(log, file);
     if (last === undefined) continue;
     // One commit may have many transactions in the binlog, and those may begin in an earlier file.
     if (found !== undefined && last.commitTs <= found.ts) break;
@@ -43,7 +43,7 @@ export async function findCheckpoint(
   return found === undefined || found.ts < log.startTs ? undefined : found;
 }
 
-interface LastPlace {
+interface LastPosition {
   readonly checkpoint: Checkpoint;
   /** The commit timestamp of the file's last transaction. */
   readonly commitTs: Ts;
@@ -53,7 +53,7 @@ interface LastPlace {
  * Returns a checkpoint just before the last second in which a transaction was committed, or undefined for a file
  * without transactions.
  */
-async function lastPlace(log: LostLog, file: ListedFile): Promise<LastPlace | undefined> {
+async function findLastPosition(log: LostLog, file: ListedFile): Promise<LastPosition | undefined> {
   const { disk, directory, start, startTs, settings } = log;
   const executed = new GtidRuns(file.previous);
   let [sequence, position, lastTs] = [0, file.head, 0n as Ts];

@@ -7,7 +7,7 @@ import type { Ts } from '../../base/index.ts';
 import { partitionPoint } from '../../base/index.ts';
 import type { GtidSet } from '../../engine/index.ts';
 
-export interface Place {
+export interface IndexedPosition {
   readonly position: number;
   /** All transactions before the position were committed at or before this timestamp. */
   readonly ts: Ts;
@@ -15,40 +15,40 @@ export interface Place {
   readonly executed: GtidSet;
 }
 
-const APART_BYTES = 1 << 20;
+const ENTRY_SPACING_BYTES = 1 << 20;
 /** The limit for all files together. When it is exceeded, every second entry is dropped. */
-const MAX_PLACES = 8192;
+const MAX_ENTRIES = 8192;
 
-function isAt(position: number): (place: Place) => boolean {
+function isAt(position: number): (place: IndexedPosition) => boolean {
   return (place) => place.position <= position;
 }
 
 export class PositionIndex {
-  readonly #files = new Map<number, Place[]>();
+  readonly #files = new Map<number, IndexedPosition[]>();
   #count = 0;
 
   /** Returns whether `position` is far enough from the previous entry to be indexed. */
   isWanted(file: number, position: number): boolean {
     const last = this.#files.get(file)?.at(-1);
     const before = last === undefined || last.position <= position ? last : this.last(file, isAt(position));
-    return position >= (before?.position ?? 0) + APART_BYTES;
+    return position >= (before?.position ?? 0) + ENTRY_SPACING_BYTES;
   }
 
-  add(file: number, place: Place): void {
+  add(file: number, place: IndexedPosition): void {
     const places = this.#files.get(file) ?? [];
     const before = this.last(file, isAt(place.position));
     places.splice(before === undefined ? 0 : places.lastIndexOf(before) + 1, 0, place);
     this.#files.set(file, places);
-    if (++this.#count > MAX_PLACES) this.#thinOut();
+    if (++this.#count > MAX_ENTRIES) this.#thinOut();
   }
 
   /**
    * Returns the file's last entry that satisfies `isBefore`, by binary search. The predicate must also hold for all
    * earlier entries.
    */
-  last(file: number, isBefore: (place: Place) => boolean): Place | undefined {
+  last(file: number, isBefore: (place: IndexedPosition) => boolean): IndexedPosition | undefined {
     const places = this.#files.get(file) ?? [];
-    return places[partitionPoint(0, places.length, (at) => isBefore(places[at] as Place)) - 1];
+    return places[partitionPoint(0, places.length, (at) => isBefore(places[at] as IndexedPosition)) - 1];
   }
 
   forget(file: number): void {

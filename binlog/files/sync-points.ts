@@ -10,12 +10,12 @@ import { physicalMsOf, type Ts } from '../../base/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { xid } from '../format/events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
-import { EARLIER_FRAME } from '../translate/transaction-frame.ts';
+import { LEGACY_FRAME } from '../translate/transaction-frame.ts';
 
 export function syncPoint(commitTs: Ts, gtid: NonNullable<LogEntry['gtid']>, serverId: number): LogEntry {
   const seconds = Math.floor(physicalMsOf(commitTs) / 1000);
   const out = new EventBuffer(256);
-  out.repeat(EARLIER_FRAME.first, seconds, serverId);
+  out.repeat(LEGACY_FRAME.first, seconds, serverId);
   xid(out, { seconds: seconds, serverId }, commitTs);
   const pieces = [out.copy()];
   return {

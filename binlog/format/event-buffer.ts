@@ -4,7 +4,7 @@
  * them in later. Numbers are little-endian unless stated otherwise.
  */
 
-import { partOf, utf8Room } from '../../base/index.ts';
+import { maxUtf8Bytes, partOf } from '../../base/index.ts';
 import { CHECKSUM_BYTES, type EventType, HEADER_BYTES } from './event-types.ts';
 
 const INITIAL_BYTES = 4096;
@@ -213,7 +213,7 @@ export class EventBuffer {
     const at = this.#take(lengthBytes);
     const start = this.#length;
     if (value.length > SHORT_TEXT || !this.#ascii(value)) {
-      this.#reserve(utf8Room(value));
+      this.#reserve(maxUtf8Bytes(value));
       this.#length = start + this.#bytes.write(value, start);
     }
     this.#putLength(at, this.#length - start, lengthBytes);

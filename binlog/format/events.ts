@@ -102,12 +102,12 @@ export function gtid(out: EventBuffer, { seconds, serverId }: Origin, event: Gti
   out.u64(event.lastCommitted).u64(event.sequenceNumber).le(event.committedMicros, COMMIT_TIME_BYTES);
   // The transaction length includes the rest of this event: the length field, the version and the checksum.
   const rest = event.followingBytes + out.eventLength + 8;
-  out.packed(packedWithItself(rest)).u32(event.serverVersion);
+  out.packed(lengthIncludingPrefix(rest)).u32(event.serverVersion);
   out.end();
 }
 
 /** Returns `rest` plus the size of the length-encoded integer that holds the result. */
-function packedWithItself(rest: number): number {
+function lengthIncludingPrefix(rest: number): number {
   for (const size of [1, 3, 4, 9]) {
     const length = rest + size;
     if (size === packedSize(length)) return length;

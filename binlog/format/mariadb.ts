@@ -5,7 +5,7 @@ import { type ColumnFormat, columnFormat, FIELD } from './column-format.ts';
 import type { QueryEvent } from './events.ts';
 
 /** Collation ids above this one differ between MySQL and MariaDB, or do not exist in MariaDB. */
-const LAST_SHARED = 247;
+const LAST_SHARED_COLLATION_ID = 247;
 const GENERAL = { id: 45, name: 'utf8mb4_general_ci' };
 const BINARY = { id: 46, name: 'utf8mb4_bin' };
 
@@ -15,7 +15,7 @@ function replacementOf(name: string): typeof GENERAL {
 
 /** Returns the id of the same or the closest collation in MariaDB. */
 export function mariaDbCollation(id: number): number {
-  const collation = id > LAST_SHARED ? findCollation(id) : undefined;
+  const collation = id > LAST_SHARED_COLLATION_ID ? findCollation(id) : undefined;
   return collation?.charset === 'utf8mb4' ? replacementOf(collation.name).id : id;
 }
 
@@ -43,7 +43,7 @@ export function mariaDbColumn({ type, declaredType }: ColumnInfo): {
  */
 const COLLATIONS =
   /('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*(?!!)[\s\S]*?\*\/)|\butf8mb4_(?:0900|\w+_0900)_\w+/gi;
-const LAST_WORDS = /(\n\)) START TRANSACTION(?= |$)/;
+const START_TRANSACTION_SUFFIX = /(\n\)) START TRANSACTION(?= |$)/;
 
 /** Matches account management statements, which are omitted because MariaDB uses other authentication methods. */
 const ACCOUNTS =
@@ -61,6 +61,6 @@ export function mariaDbQuery<Event extends Pick<QueryEvent, 'collations'> & { re
   if (event.text === undefined) return { ...event, collations };
   const text = event.text
     .replace(COLLATIONS, (found, quoted: string | undefined) => quoted ?? replacementOf(found).name)
-    .replace(LAST_WORDS, '$1');
+    .replace(START_TRANSACTION_SUFFIX, '$1');
   return { ...event, collations, text };
 }

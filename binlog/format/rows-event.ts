@@ -21,7 +21,7 @@ const KINDS = { write: EVENT.writeRows, update: EVENT.updateRows, delete: EVENT.
 export type ChangeKind = keyof typeof KINDS;
 
 /** The length of an empty extra-data section, which counts its own two bytes. */
-const NOTHING_EXTRA = 2;
+const EMPTY_EXTRA_DATA_LENGTH = 2;
 
 /** Starts a rows event. Add rows with `writeImage`, and end the event with `finishRows`. */
 export function beginRows(
@@ -37,7 +37,7 @@ export function beginRows(
     .begin(KINDS[kind], seconds, serverId)
     .le(tableNumber, 6)
     .u16(flags | ROWS_FLAG.useSqlForeignKey)
-    .u16(NOTHING_EXTRA);
+    .u16(EMPTY_EXTRA_DATA_LENGTH);
   out.packed(table.columns.length);
   if (kind !== 'write') writeBitmap(out, images.before, table.columns.length);
   if (kind !== 'delete') writeBitmap(out, images.after, table.columns.length, images.isNamed);

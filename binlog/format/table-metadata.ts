@@ -58,7 +58,7 @@ export function writeTableMetadata(out: EventBuffer, table: TableFormat, metadat
   }
   if (metadata === 'minimal') return;
   field(out, METADATA.columnName, (value) => {
-    for (const { name } of columns) texted(value, Buffer.from(name));
+    for (const { name } of columns) writeLengthPrefixed(value, Buffer.from(name));
   });
   const [sets, enums] = (['set', 'enum'] as const).map((name) => columns.filter(({ type }) => type.name === name));
   charsets(
@@ -128,11 +128,11 @@ function members(out: EventBuffer, code: number, columns: readonly EventColumn[]
   field(out, code, (value) => {
     for (const { type } of columns) {
       value.packed(type.elements.length);
-      for (const element of type.elements) texted(value, type.charset.encode(element));
+      for (const element of type.elements) writeLengthPrefixed(value, type.charset.encode(element));
     }
   });
 }
 
-function texted(out: EventBuffer, bytes: Uint8Array): void {
+function writeLengthPrefixed(out: EventBuffer, bytes: Uint8Array): void {
   out.packed(bytes.length).bytes(bytes);
 }

@@ -30,7 +30,7 @@ export function valueReader(type: FieldType, metadata: readonly number[]): Value
       const size = INTEGER_BYTES[type.name];
       const range = 2 ** (size * 8);
       return (reader) => {
-        const value = little(reader, size);
+        const value = readLittleEndian(reader, size);
         return !type.unsigned && value >= range / 2 ? value - range : value;
       };
     }
@@ -61,7 +61,7 @@ export function valueReader(type: FieldType, metadata: readonly number[]): Value
     }
     case 'date':
       return (reader) => {
-        const value = little(reader, 3);
+        const value = readLittleEndian(reader, 3);
         return DateTime.of(value >>> 9, (value >>> 5) & 15, value & 31);
       };
     case 'datetime':
@@ -77,7 +77,7 @@ export function valueReader(type: FieldType, metadata: readonly number[]): Value
     case 'enum':
     case 'set': {
       const size = metadata[1] ?? 1;
-      return size === 8 ? (reader) => canonicalInt(reader.u64le()) : (reader) => little(reader, size);
+      return size === 8 ? (reader) => canonicalInt(reader.u64le()) : (reader) => readLittleEndian(reader, size);
     }
     case 'json':
       return (reader) => {
@@ -112,7 +112,7 @@ function lengthBytes({ name, length, charset }: FieldType, metadata: readonly nu
 }
 
 function textReader(type: FieldType, size: number): ValueReader {
-  const read = (reader: ByteReader): Buffer => reader.bytes(little(reader, size));
+  const read = (reader: ByteReader): Buffer => reader.bytes(readLittleEndian(reader, size));
   if (type.class === 'bytes') {
     const padding = type.name === 'binary' ? type.length : 0;
     return (reader) => {
@@ -135,31 +135,31 @@ function textReader(type: FieldType, size: number): ValueReader {
   };
 }
 
-function little(reader: ByteReader, size: number): number {
+function readLittleEndian(reader: ByteReader, size: number): number {
   let value = 0;
   for (let i = 0, unit = 1; i < size; i++, unit *= 256) value += reader.u8() * unit;
   return value;
 }
 
-function big(reader: ByteReader, size: number): number {
+function readBigEndian(reader: ByteReader, size: number): number {
   let value = 0;
   for (let i = 0; i < size; i++) value = value * 256 + reader.u8();
   return value;
 }
 
 function readDateTime(reader: ByteReader, scale: number): DateTime {
-  const packed = big(reader, 5) - DATETIME_OFFSET;
+  const packed = readBigEndian(reader, 5) - DATETIME_OFFSET;
   const micros = clockMicros(packed % 0x2_0000) + readFraction(reader, scale);
   return new DateTime(Math.floor(packed / 0x2_0000), micros);
 }
 
 function readTime(reader: ByteReader, scale: number): number {
   let packed: number;
-  if (scale > 4) packed = big(reader, 6) - TIME_OFFSET * TWO_24;
+  if (scale > 4) packed = readBigEndian(reader, 6) - TIME_OFFSET * TWO_24;
   else {
-    let whole = big(reader, 3) - TIME_OFFSET;
+    let whole = readBigEndian(reader, 3) - TIME_OFFSET;
     const size = (scale + 1) >> 1;
-    let fraction = big(reader, size);
+    let fraction = readBigEndian(reader, size);
     // In a negative TIME, both the seconds and the fraction are in two's complement.
     if (whole < 0 && fraction > 0) {
       whole++;
@@ -179,6 +179,6 @@ function clockMicros(clock: number): number {
 function readFraction(reader: ByteReader, scale: number): number {
   if (scale === 0) return 0;
   if (scale <= 2) return reader.u8() * 10_000;
-  if (scale <= 4) return big(reader, 2) * 100;
-  return big(reader, 3);
+  if (scale <= 4) return readBigEndian(reader, 2) * 100;
+  return readBigEndian(reader, 3);
 }

@@ -18,7 +18,7 @@ interface State {
 }
 
 /** A decoded key change or note. An image note represents an intermediate change of its key. */
-export interface Reading {
+export interface DecodedChange {
   readonly change: GatheredChange;
   /** Undefined for a key change. */
   readonly note: BinlogNote | undefined;
@@ -26,7 +26,7 @@ export interface Reading {
   readonly subject: Key;
 }
 
-export function readingOf(change: GatheredChange): Reading {
+export function decodeChange(change: GatheredChange): DecodedChange {
   const { key, value } = change;
   // A note without a value is the deletion of a note that the binlog has consumed.
   const note = change.isNote && value !== undefined ? decodeBinlogNote(key, value) : undefined;
@@ -34,8 +34,8 @@ export function readingOf(change: GatheredChange): Reading {
 }
 
 /** Returns the items of a transaction, given all of its changes in order. */
-export function unfold(changes: readonly GatheredChange[], hasImages: boolean): TransactionItem[] {
-  const readings = changes.map(readingOf);
+export function expandChanges(changes: readonly GatheredChange[], hasImages: boolean): TransactionItem[] {
+  const readings = changes.map(decodeChange);
   const first = hasImages ? statesBefore(readings) : undefined;
   const items: TransactionItem[] = [];
   for (const reading of readings) {
@@ -54,7 +54,7 @@ export function isOriginal({ order }: GatheredChange): boolean {
 }
 
 /** Returns the values before the transaction of the keys that it changed several times. */
-function statesBefore(readings: readonly Reading[]): Map<Key, State> {
+function statesBefore(readings: readonly DecodedChange[]): Map<Key, State> {
   const states = new Map<Key, State>();
   for (const { note } of readings) if (note?.kind === 'image') states.set(note.key, { value: undefined });
   for (const { change, subject } of readings)
@@ -67,7 +67,7 @@ function statesBefore(readings: readonly Reading[]): Map<Key, State> {
  * and is updated.
  */
 export function itemOf(
-  { change, note, subject }: Reading,
+  { change, note, subject }: DecodedChange,
   states: Map<Key, State> | undefined,
 ): TransactionItem | undefined {
   const { order, isNote, oldValue } = change;

@@ -9,7 +9,7 @@ import {
   type GatheredChange,
   type TransactionName,
 } from './gathered-change.ts';
-import { isOriginal, itemOf, type Reading, readingOf } from './images.ts';
+import { type DecodedChange, decodeChange, isOriginal, itemOf } from './images.ts';
 
 const ITEMS_PER_PAGE = 1024;
 
@@ -29,7 +29,7 @@ export function largeTransaction(name: TransactionName, { source, close }: Sorte
     while (items.length < ITEMS_PER_PAGE) {
       const change = await source();
       if (change === undefined) break;
-      const item = itemOf(readingOf(change), undefined);
+      const item = itemOf(decodeChange(change), undefined);
       if (item !== undefined) items.push(item);
     }
     return items;
@@ -40,7 +40,7 @@ export function largeTransaction(name: TransactionName, { source, close }: Sorte
 /** Orders by key. The final change of a key comes first, because it carries the value from before the transaction. */
 const byKey: RecordOrder<GatheredChange> = {
   compare(left, right) {
-    const [one, other] = [readingOf(left), readingOf(right)];
+    const [one, other] = [decodeChange(left), decodeChange(right)];
     if (one.subject !== other.subject) return one.subject < other.subject ? -1 : 1;
     if (left.isNote !== right.isNote) return left.isNote ? 1 : -1;
     return left.order - right.order;
@@ -59,7 +59,7 @@ const byOrder: RecordOrder<GatheredChange> = {
  * Gives each change its previous value, like `unfold` but with two external sorts: by key, and then back into statement
  * order.
  */
-export async function unfoldLarge(
+export async function expandLargeTransaction(
   source: ChangeSource,
   files: TemporaryFiles,
   pieceBytes: number,
@@ -71,12 +71,12 @@ export async function unfoldLarge(
 
 /** Gives changes that are sorted by key their previous values. */
 async function* withPreviousValues(changes: AsyncIterable<GatheredChange>): AsyncGenerator<GatheredChange> {
-  let chain: Chain | undefined;
+  let chain: KeyHistory | undefined;
   for await (const change of changes) {
-    const reading = readingOf(change);
+    const reading = decodeChange(change);
     if (chain?.key !== reading.subject) {
       yield* chain?.end() ?? [];
-      chain = new Chain(reading);
+      chain = new KeyHistory(reading);
       if (!change.isNote) continue;
     }
     const followed = chain.follow(reading);
@@ -100,12 +100,12 @@ export async function sortInStatementOrder(
 }
 
 /** The successive values of one key. Its final change is read first and emitted last. */
-class Chain {
+class KeyHistory {
   readonly key: Key;
   readonly #final: GatheredChange | undefined;
   #state: Uint8Array | undefined;
 
-  constructor({ change, subject }: Reading) {
+  constructor({ change, subject }: DecodedChange) {
     this.key = subject;
     this.#final = change.isNote ? undefined : change;
     this.#state = this.#final?.oldValue;
@@ -115,7 +115,7 @@ class Chain {
    * Converts an image note to the change that it represents, and returns other notes unchanged. Returns undefined for
    * an original value.
    */
-  follow({ change, note }: Reading): GatheredChange | undefined {
+  follow({ change, note }: DecodedChange): GatheredChange | undefined {
     if (note?.kind !== 'image') return change;
     const { value } = note;
     if (isOriginal(change)) {
@@ -136,25 +136,25 @@ class Chain {
 class ChangeSorter {
   readonly #runs: SortedRuns<GatheredChange>;
   readonly #order: RecordOrder<GatheredChange>;
-  readonly #pieceBytes: number;
-  #piece: GatheredChange[] = [];
+  readonly #batchBytes: number;
+  #batch: GatheredChange[] = [];
   #bytes = 0;
 
   constructor(files: TemporaryFiles, order: RecordOrder<GatheredChange>, pieceBytes: number) {
     this.#runs = new SortedRuns(files, order);
     this.#order = order;
-    this.#pieceBytes = pieceBytes;
+    this.#batchBytes = pieceBytes;
   }
 
   add(change: GatheredChange): Promise<void> | undefined {
-    this.#piece.push(change);
+    this.#batch.push(change);
     this.#bytes += sizeOf(change);
-    return this.#bytes < this.#pieceBytes ? undefined : this.#pass();
+    return this.#bytes < this.#batchBytes ? undefined : this.#spillBatch();
   }
 
   async *read(): AsyncGenerator<GatheredChange, void> {
     try {
-      await this.#pass();
+      await this.#spillBatch();
       for (let { head } = this.#runs; head !== undefined; { head } = this.#runs) {
         yield head;
         await this.#runs.shift();
@@ -164,9 +164,9 @@ class ChangeSorter {
     }
   }
 
-  async #pass(): Promise<void> {
-    const piece = this.#piece.sort((left, right) => this.#order.compare(left, right));
-    this.#piece = [];
+  async #spillBatch(): Promise<void> {
+    const piece = this.#batch.sort((left, right) => this.#order.compare(left, right));
+    this.#batch = [];
     this.#bytes = 0;
     await this.#runs.add(piece);
   }

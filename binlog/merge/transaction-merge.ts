@@ -28,8 +28,8 @@ import {
   gathered,
   type TransactionName,
 } from './gathered-change.ts';
-import { unfold } from './images.ts';
-import { largeTransaction, type SortedChanges, sizeOf, unfoldLarge } from './large-transaction.ts';
+import { expandChanges } from './images.ts';
+import { expandLargeTransaction, largeTransaction, type SortedChanges, sizeOf } from './large-transaction.ts';
 import { inRecordedOrder, inRecordedOrderOnDisk } from './recorded-order.ts';
 
 export interface MergeOptions {
@@ -39,7 +39,7 @@ export interface MergeOptions {
 }
 
 /** The changes of a transaction that are buffered in memory. */
-export interface Gathering extends TransactionName {
+export interface PendingTransaction extends TransactionName {
   readonly changes: GatheredChange[];
   hasImages: boolean;
   hasOrderRecords: boolean;
@@ -47,8 +47,8 @@ export interface Gathering extends TransactionName {
 
 export class TransactionMerge {
   readonly #options: MergeOptions;
-  readonly #queue = new Heap<Gathering>((left, right) => compareTransactions(left, right) < 0);
-  readonly #open = new GcFriendlyMap<Ts, Gathering>();
+  readonly #queue = new Heap<PendingTransaction>((left, right) => compareTransactions(left, right) < 0);
+  readonly #open = new GcFriendlyMap<Ts, PendingTransaction>();
   readonly #runs: SortedRuns<GatheredChange>;
   /** The spilled transactions that changed a row more than once. */
   readonly #withImages = new Set<Ts>();
@@ -101,17 +101,23 @@ export class TransactionMerge {
     return this.#onDisk(() => this.#runs.close());
   }
 
-  #transactionOf({ startTs, commitTs }: TransactionName): Gathering {
+  #transactionOf({ startTs, commitTs }: TransactionName): PendingTransaction {
     const known = this.#open.get(startTs);
     if (known !== undefined) return known;
-    const transaction: Gathering = { startTs, commitTs, changes: [], hasImages: false, hasOrderRecords: false };
+    const transaction: PendingTransaction = {
+      startTs,
+      commitTs,
+      changes: [],
+      hasImages: false,
+      hasOrderRecords: false,
+    };
     this.#open.set(startTs, transaction);
     this.#queue.add(transaction);
     return transaction;
   }
 
   /** Removes the first transaction from the queue and returns its changes in order. */
-  #takeFirst(transaction: Gathering): GatheredChange[] {
+  #takeFirst(transaction: PendingTransaction): GatheredChange[] {
     this.#queue.shift();
     this.#open.delete(transaction.startTs);
     for (const change of transaction.changes) this.#bytes -= sizeOf(change);
@@ -119,7 +125,7 @@ export class TransactionMerge {
   }
 
   /** Like `takeFirst`, for changes that are about to be spilled. */
-  #takeForSpill(transaction: Gathering): GatheredChange[] {
+  #takeForSpill(transaction: PendingTransaction): GatheredChange[] {
     if (transaction.hasImages) this.#withImages.add(transaction.startTs);
     if (transaction.hasOrderRecords) this.#withOrderRecords.add(transaction.startTs);
     return this.#takeFirst(transaction);
@@ -170,7 +176,7 @@ export class TransactionMerge {
       const first = known.values();
       let sorted: SortedChanges = { source: () => first.next().value ?? nextChange(), close: () => undefined };
       if (hasOrderRecords) sorted = await inRecordedOrderOnDisk(sorted.source, files, maxBytes / 4);
-      if (hasImages) sorted = await unfoldLarge(sorted.source, files, maxBytes / 4);
+      if (hasImages) sorted = await expandLargeTransaction(sorted.source, files, maxBytes / 4);
       return largeTransaction({ startTs, commitTs }, sorted);
     }
     return new SmallTransaction({ startTs, commitTs }, hasOrderRecords ? inRecordedOrder(known) : known, hasImages);
@@ -202,7 +208,7 @@ class SmallTransaction implements CommittedTransaction {
       // With images, later changes depend on earlier ones, so all are converted at once.
       this.#next = this.#hasImages ? changes.length : first + PAGE;
       const isWhole = first === 0 && this.#next >= changes.length;
-      const items = unfold(isWhole ? changes : changes.slice(first, this.#next), this.#hasImages);
+      const items = expandChanges(isWhole ? changes : changes.slice(first, this.#next), this.#hasImages);
       if (items.length > 0) return items;
     }
     return [];

@@ -101,7 +101,7 @@ async function sendLines(
   lines: AsyncIterable<LogEventLine>,
   stream: MessageStream<never, binlogpb.EventLines>,
 ): Promise<void> {
-  const flow = new Flow(stream);
+  const flow = new FlowControl(stream);
   const waiting: binlogpb.EventLine[] = [];
   for await (const line of lines) {
     if (flow.isOver) return;
@@ -112,7 +112,7 @@ async function sendLines(
 }
 
 /** Wraps a gRPC stream with backpressure. */
-class Flow<Message> {
+class FlowControl<Message> {
   readonly #stream: MessageStream<never, Message>;
   readonly #ended: (() => void)[] = [];
   #resume: (() => void) | undefined;
@@ -144,12 +144,12 @@ class Flow<Message> {
 
 /** The dump client that represents a gateway's client. Events that are sent together are batched into one message. */
 class RemoteDumpClient implements DumpClient {
-  readonly #flow: Flow<binlogpb.Events>;
+  readonly #flow: FlowControl<binlogpb.Events>;
   #events: Uint8Array[] = [];
   #bytes = 0;
 
   constructor(stream: MessageStream<never, binlogpb.Events>) {
-    this.#flow = new Flow(stream);
+    this.#flow = new FlowControl(stream);
   }
 
   get isGone(): boolean {

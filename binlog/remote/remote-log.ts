@@ -77,7 +77,7 @@ const RETRY_MS = 100;
 /** The MySQL errors that mean that a node is unreachable or shutting down. */
 const LOGGING_IMPOSSIBLE = 1598;
 const SERVER_SHUTDOWN = 1053;
-const NOTHING: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
+const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
 
 export class RemoteLog implements BinaryLog {
   readonly serverUuid: string;
@@ -89,7 +89,7 @@ export class RemoteLog implements BinaryLog {
   #failedAddress = '';
   /** False if the node is too old to publish change notices. */
   #nodePublishes = true;
-  written = NOTHING;
+  written = EMPTY_STATUS;
 
   constructor(options: RemoteLogOptions) {
     this.#options = options;
@@ -130,8 +130,8 @@ export class RemoteLog implements BinaryLog {
   }
 
   async status(at?: Ts, log = ''): Promise<LogStatus> {
-    if (!(await this.#hasBegun())) return NOTHING;
-    const answer = await this.#ask((service) => service.status({ at: at ?? 0n, log }, CALL));
+    if (!(await this.#hasBegun())) return EMPTY_STATUS;
+    const answer = await this.#callNode((service) => service.status({ at: at ?? 0n, log }, CALL));
     this.#nodePublishes = answer.publishesNotices;
     const [executed, purged] = [answer.executed, answer.purged].map((bytes) => GtidSet.fromBytes(bytes));
     const status = { file: answer.file, position: Number(answer.position), executed, purged } as LogStatus;
@@ -141,7 +141,7 @@ export class RemoteLog implements BinaryLog {
 
   async files(log = ''): Promise<readonly LogFile[]> {
     if (!(await this.#hasBegun())) return [];
-    const { files } = await this.#ask((service) => service.files({ log }, CALL));
+    const { files } = await this.#callNode((service) => service.files({ log }, CALL));
     return files.map(({ name, bytes }) => ({ name, bytes: Number(bytes) }));
   }
 
@@ -150,7 +150,7 @@ export class RemoteLog implements BinaryLog {
       'file' in until
         ? ({ $case: 'file', value: until.file } as const)
         : ({ $case: 'beforeMs', value: BigInt(Math.floor(until.beforeMs)) } as const);
-    await this.#ask((service) => service.purge({ until: place }, CALL));
+    await this.#callNode((service) => service.purge({ until: place }, CALL));
   }
 
   async *events({ file = '', position = 0 }: Partial<LogPosition>): AsyncIterable<LogEventLine> {
@@ -159,7 +159,7 @@ export class RemoteLog implements BinaryLog {
       for await (const { lines } of messagesOf(node.service.showEvents({ file, position: BigInt(position) })))
         for (const line of lines) yield { ...line, position: Number(line.position), end: Number(line.end) };
     } catch (error) {
-      throw this.#explained(error, node);
+      throw this.#translateError(error, node);
     }
   }
 
@@ -210,32 +210,32 @@ export class RemoteLog implements BinaryLog {
         }
       }
     } catch (error) {
-      throw this.#explained(error, node);
+      throw this.#translateError(error, node);
     }
   }
 
   /** Sends a request to any node, and fails over to the next if that node is unavailable. */
-  async #ask<T>(call: (service: Service) => Promise<T>): Promise<T> {
+  async #callNode<T>(call: (service: Service) => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       const node = await this.#connected();
       try {
         return await call(node.service);
       } catch (error) {
-        const explained = this.#explained(error, node);
-        if (!isGone(error) || attempt >= MAX_ATTEMPTS) throw explained;
+        const explained = this.#translateError(error, node);
+        if (!isUnavailable(error) || attempt >= MAX_ATTEMPTS) throw explained;
       }
     }
   }
 
-  #explained(error: unknown, node: Node): unknown {
+  #translateError(error: unknown, node: Node): unknown {
     if (!(error instanceof RpcError)) return error;
-    if (isGone(error)) this.#leave(node);
+    if (isUnavailable(error)) this.#disconnect(node);
     const [, errno, sqlState, message] = /^(\d+) (\w{5}) (.*)$/s.exec(error.message) ?? [];
     if (errno !== undefined && sqlState !== undefined) return new SqlError(Number(errno), sqlState, message ?? '');
     return sqlErrors.binlogLoggingImpossible(`the binlog node does not answer: ${error.message}`);
   }
 
-  #leave(node: Node): void {
+  #disconnect(node: Node): void {
     node.channel.close();
     if (this.#node !== node) return;
     this.#node = undefined;
@@ -268,7 +268,7 @@ export class RemoteLog implements BinaryLog {
   }
 }
 
-function isGone(error: unknown): boolean {
+function isUnavailable(error: unknown): boolean {
   return error instanceof RpcError && error.code === 'unavailable';
 }
 

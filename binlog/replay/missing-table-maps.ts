@@ -5,11 +5,11 @@
 
 import type { CatalogDatabase } from '../../sql/index.ts';
 import { CHECKSUM_BYTES, HEADER_BYTES } from '../format/event-types.ts';
-import { FollowedSchema } from '../translate/followed-schema.ts';
+import { TrackedSchema } from '../translate/followed-schema.ts';
 
 /** Returns the body of the TABLE_MAP event for a table number, or undefined if no child table has that number. */
 export function missingTableMap(databases: readonly CatalogDatabase[], number: number): Buffer | undefined {
-  const schema = new FollowedSchema(databases);
+  const schema = new TrackedSchema(databases);
   const children = databases.flatMap(({ tables }) =>
     [...tables.values()].filter(({ foreignKeys }) => foreignKeys.length > 0),
   );

@@ -29,7 +29,7 @@ import { querySettings } from './query-settings.ts';
 /** A transaction is passed on in chunks of about this size. */
 const CHUNK_BYTES = 256 << 10;
 const MAX_THREADS = 4096;
-const NOTHING: readonly SourceChunk[] = [];
+const NO_CHUNKS: readonly SourceChunk[] = [];
 const ROTATE_NAME_AT = 8;
 const VERSION = { at: 2, end: 52 };
 
@@ -100,8 +100,8 @@ export class SourceDecoder implements StreamDecoder {
       this.#hasChecksums = event.hasChecksum;
       this.#advance(event, bytes.length);
       if (event.type === EVENT.transactionPayload) return this.#decodePayload(event);
-      const chunk = this.#take(event);
-      return chunk === undefined ? NOTHING : [chunk];
+      const chunk = this.#handleEvent(event);
+      return chunk === undefined ? NO_CHUNKS : [chunk];
     } catch (error) {
       throw this.#damaged(error);
     }
@@ -110,7 +110,7 @@ export class SourceDecoder implements StreamDecoder {
   *#decodePayload({ body }: ReadEvent): Generator<SourceChunk, void> {
     try {
       for (const bytes of payloadEvents(body)) {
-        const chunk = this.#take(readEvent(bytes, 0, false));
+        const chunk = this.#handleEvent(readEvent(bytes, 0, false));
         if (chunk !== undefined) yield chunk;
       }
     } catch (error) {
@@ -135,13 +135,13 @@ export class SourceDecoder implements StreamDecoder {
     } else this.#position += (nextPosition - (this.#position % POSITION_WRAP) + POSITION_WRAP) % POSITION_WRAP;
   }
 
-  #take(event: ReadEvent): SourceChunk | undefined {
+  #handleEvent(event: ReadEvent): SourceChunk | undefined {
     const { type, body } = event;
     if (this.#open !== undefined && type !== EVENT.heartbeat) this.#open.eventCount++;
     if (ROWS_KINDS.has(type)) return this.#rows(event);
     switch (type) {
       case EVENT.tableMap:
-        return this.#map(body);
+        return this.#handleTableMap(body);
       case EVENT.gtid:
       case EVENT.anonymousGtid:
       case EVENT.taggedGtid:
@@ -160,20 +160,20 @@ export class SourceDecoder implements StreamDecoder {
       }
       case EVENT.formatDescription:
         this.server = serverOf(body.toString('latin1', VERSION.at, VERSION.end), this.defaults);
-        return this.#moved();
+        return this.#positionUpdate();
       case EVENT.rotate:
       case EVENT.heartbeat:
-        return this.#moved();
+        return this.#positionUpdate();
       default:
-        return this.#other(event);
+        return this.#handleOtherEvent(event);
     }
   }
 
-  #other(event: ReadEvent): SourceChunk | undefined {
+  #handleOtherEvent(event: ReadEvent): SourceChunk | undefined {
     const { type, body, flags } = event;
     const plain = UNCOMPRESSED_ROWS.get(type);
     if (plain !== undefined) return this.#rows({ type: plain, body: inflateFrom(body, rowImagesAt(plain, body)) });
-    if (IGNORED.has(type) || (flags & EVENT_FLAG.ignorable) !== 0) return this.#moved();
+    if (IGNORED.has(type) || (flags & EVENT_FLAG.ignorable) !== 0) return this.#positionUpdate();
     if (type === EVENT.executeLoadQuery) return this.#unsupported(event, sqlErrors.sourceLogsStatements('LOAD DATA'));
     if (type === EVENT.incident) return this.#unsupported(event, sqlErrors.sourceIncident(body.toString('utf8', 3)));
     return this.#unsupported(event, sqlErrors.unsupportedSourceEvent(`an event of type ${type}`));
@@ -185,7 +185,7 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   /** Reports the position after an event between transactions. */
-  #moved(): SourceChunk | undefined {
+  #positionUpdate(): SourceChunk | undefined {
     if (this.#open !== undefined) return undefined;
     const end = { ...this.position, outcome: 'commit', eventCount: 0 } as const;
     return { transaction: undefined, steps: [], bytes: HEADER_BYTES, end };
@@ -264,7 +264,7 @@ export class SourceDecoder implements StreamDecoder {
     return name === 'SYSTEM' ? (this.defaults.systemTimeZone ?? name) : name;
   }
 
-  #map(body: Buffer): undefined {
+  #handleTableMap(body: Buffer): undefined {
     const number = tableNumberOf(body);
     if (this.#tables.get(number)?.body.equals(body) !== true)
       this.#tables.set(number, new SourceTable(body, this.#isMariaDb));
@@ -274,7 +274,7 @@ export class SourceDecoder implements StreamDecoder {
   #rows(event: Pick<ReadEvent, 'type' | 'body'>): SourceChunk | undefined {
     const number = tableNumberOf(event.body);
     const missing = this.#tables.has(number) ? undefined : missingTableMap(this.#snapshot, number);
-    if (missing !== undefined) this.#map(missing);
+    if (missing !== undefined) this.#handleTableMap(missing);
     const table = this.#tables.get(number);
     if (table === undefined)
       throw new DamagedLog('a rows event has no table map; start at the position of a GTID event');

@@ -95,7 +95,7 @@ export class Dump {
     if (head === undefined) throw new DamagedLog(`${logName(file)} is empty`);
     const description = head.subarray(0, head.readUInt32LE(LENGTH_AT));
     this.#serverId = description.readUInt32LE(SERVER_ID_AT);
-    await this.#sendOwn(artificialRotate(this.#serverId, logName(file, files.name), position));
+    await this.#sendGenerated(artificialRotate(this.#serverId, logName(file, files.name), position));
     const isFromMiddle = position > MAGIC.length;
     const sent = sentDescription(description, isFromMiddle);
     const knowsChecksums = request.checksum !== undefined;
@@ -130,7 +130,7 @@ export class Dump {
       if (!request.waits) return false;
       // Clients reconnect after this error, whereas they give up after error 1236.
       if (files.isClosed) throw sqlErrors.serverShutdown();
-      await this.#more();
+      await this.#waitForEvents();
     }
     return false;
   }
@@ -171,15 +171,17 @@ export class Dump {
     this.#stopAlarm();
     // A position that does not fit in 32 bits would appear to go backward.
     if (position >= POSITION_WRAP) return;
-    await this.#sendOwn(heartbeatAt(this.#serverId, logName(this.#reader.file, this.#options.files.name), position));
+    await this.#sendGenerated(
+      heartbeatAt(this.#serverId, logName(this.#reader.file, this.#options.files.name), position),
+    );
   }
 
-  async #sendOwn(event: Buffer): Promise<void> {
+  async #sendGenerated(event: Buffer): Promise<void> {
     await this.#options.client.send(this.#hasChecksums ? event : withoutChecksum(event));
   }
 
   /** Waits until the binlog grows, the client disconnects, or a heartbeat is due, which it then sends. */
-  async #more(): Promise<void> {
+  async #waitForEvents(): Promise<void> {
     this.#startAlarm();
     if (!this.#hasPendingWakeUp && !this.#isOverdue) {
       await new Promise<void>((resolve) => {

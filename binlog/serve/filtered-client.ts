@@ -16,7 +16,7 @@ type StatementFilter = NonNullable<DumpRequest['filterStatement']>;
 /** Offsets in the body of a QUERY event: the first of its lengths, and the text if all lengths are zero. */
 const [LENGTHS_AT, BARE_TEXT_AT] = [8, 14];
 /** MySQL records the GTID of a single statement only if it commits implicitly. */
-const WITHOUT_EFFECT = 'FLUSH ENGINE LOGS';
+const NO_OP_STATEMENT = 'FLUSH ENGINE LOGS';
 const TRANSACTION_CONTROL = /^(BEGIN$|XA )/;
 
 export class FilteredClient implements DumpClient {
@@ -62,7 +62,7 @@ export class FilteredClient implements DumpClient {
       clientCollation: collations[0],
     });
     if (kept === text) return event;
-    if (kept === undefined) body.fill(0, LENGTHS_AT).fill(' ', BARE_TEXT_AT).write(WITHOUT_EFFECT, BARE_TEXT_AT);
+    if (kept === undefined) body.fill(0, LENGTHS_AT).fill(' ', BARE_TEXT_AT).write(NO_OP_STATEMENT, BARE_TEXT_AT);
     else if (kept.length <= text.length) kept.copy(text.fill(' '));
     else throw sqlErrors.sourceFatalErrorReadingBinlog('A filtered statement does not fit into its event; skip it');
     if (this.#hasChecksums) signEvent(event);

@@ -14,7 +14,7 @@ import { FilteredClient } from './filtered-client.ts';
 const [DATABASE_LENGTH_AT, STATUS_LENGTH_AT, STATUS_AT] = [HEADER_BYTES + 8, HEADER_BYTES + 11, HEADER_BYTES + 13];
 /** The sizes of the status variables that may precede the collations, except the catalog, which has a length prefix. */
 const SIZES: Readonly<Record<number, number>> = { [STATUS.options]: 4, [STATUS.sqlMode]: 8, [STATUS.increments]: 4 };
-const WORDS = '\n) START TRANSACTION';
+const START_TRANSACTION_SUFFIX = '\n) START TRANSACTION';
 
 export class MariaDbClient implements DumpClient {
   readonly #client: DumpClient;
@@ -41,9 +41,9 @@ export class MariaDbClient implements DumpClient {
     const bytes = Buffer.from(event);
     replaceCollations(bytes);
     const text = STATUS_AT + bytes.readUInt16LE(STATUS_LENGTH_AT) + (bytes[DATABASE_LENGTH_AT] ?? 0) + 1;
-    const words = bytes.lastIndexOf(WORDS);
+    const words = bytes.lastIndexOf(START_TRANSACTION_SUFFIX);
     if (words > text && /^CREATE TABLE /i.test(bytes.toString('latin1', text, words)))
-      bytes.fill(' ', words + 2, words + WORDS.length);
+      bytes.fill(' ', words + 2, words + START_TRANSACTION_SUFFIX.length);
     if (this.#hasChecksums) signEvent(bytes);
     return bytes;
   }

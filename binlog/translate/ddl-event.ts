@@ -27,8 +27,16 @@ import {
 import { EVENT_FLAG } from '../format/event-types.ts';
 import { COPIED_AS_MYSQL, type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
 import { hasOnlyExtensions, withoutConditions } from './ddl-extensions.ts';
-import { accountOf, definerOf, dropText, filledTableText, type Place, tableText, viewText } from './ddl-text.ts';
-import { type FollowedSchema, hasTransactions, type TableNames } from './followed-schema.ts';
+import {
+  accountOf,
+  type DdlTextContext,
+  definerOf,
+  dropText,
+  filledTableText,
+  tableText,
+  viewText,
+} from './ddl-text.ts';
+import { hasTransactions, type TableNames, type TrackedSchema } from './followed-schema.ts';
 import { clientCollation, collationId, statusVariablesOf } from './status-variables.ts';
 
 const NO_FOREIGN_KEY_CHECKS = 1 << 26;
@@ -49,7 +57,7 @@ export interface DdlEvent {
 }
 
 /** The statements that have no XID in MySQL's binlog unless they change the schema. */
-const UNNUMBERED: ReadonlySet<Statement['kind']> = new Set([
+const KINDS_WITHOUT_XID: ReadonlySet<Statement['kind']> = new Set([
   'analyze-table',
   'table-maintenance',
   'flush',
@@ -81,7 +89,7 @@ export interface DdlEventOptions {
 export function ddlEvent(
   job: StatementRecord,
   commitTs: Ts,
-  schema: FollowedSchema,
+  schema: TrackedSchema,
   eventOptions: DdlEventOptions,
 ): DdlEvent {
   const { session, query: text } = job;
@@ -108,7 +116,7 @@ export function ddlEvent(
     ],
     ddlXid: commitTs,
     defaultCollation: collationId(session['default_collation_for_utf8mb4']),
-    ...(statement === undefined || isUnknown(statement, eventOptions)
+    ...(statement === undefined || isProgramDdlInOldFormat(statement, eventOptions)
       ? {}
       : partsOf(statement, { job, database, schema }, eventOptions)),
     ...(eventOptions.invoker === undefined ? {} : { invoker: accountOf(eventOptions.invoker) }),
@@ -116,7 +124,7 @@ export function ddlEvent(
       ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
       : {}),
   };
-  const formed = isExact ? exactly(event, statement, { job, database, schema }, eventOptions) : event;
+  const formed = isExact ? matchMysqlExactly(event, statement, { job, database, schema }, eventOptions) : event;
   return {
     event: eventOptions.eventFormat >= ZONE_FORMAT ? withReplayHints(formed, statement, job) : formed,
     renaming: renamed,
@@ -144,15 +152,15 @@ function addsFullText(statement: Statement | undefined, { text }: QueryEvent): b
 }
 
 /** Returns whether the statement is about a stored program, for which older formats have no special handling. */
-function isUnknown({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
+function isProgramDdlInOldFormat({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
   return eventFormat < PROGRAM_FORMAT && /^(?:create|alter|drop)-program$/.test(kind);
 }
 
 /** Adjusts the event to match MySQL 9.7 exactly. */
-function exactly(
+function matchMysqlExactly(
   event: QueryEvent,
   statement: Statement | undefined,
-  place: Place,
+  place: DdlTextContext,
   eventOptions: DdlEventOptions,
 ): QueryEvent {
   const { ddlXid, ...rest } = event;
@@ -170,13 +178,13 @@ function exactly(
   }
   const isNumbered =
     statement === undefined ||
-    isUnknown(statement, eventOptions) ||
-    (eventOptions.hasChanged ? isTransactional(statement, place) : !UNNUMBERED.has(statement.kind));
+    isProgramDdlInOldFormat(statement, eventOptions) ||
+    (eventOptions.hasChanged ? isTransactional(statement, place) : !KINDS_WITHOUT_XID.has(statement.kind));
   // Without an XID, store the commit timestamp in a status variable that is irrelevant to the statement.
   return isNumbered ? { ...exact, ddlXid } : { ...exact, changedTables: ddlXid };
 }
 
-function isTransactional(statement: Statement, { job, schema }: Place): boolean {
+function isTransactional(statement: Statement, { job, schema }: DdlTextContext): boolean {
   if (statement.kind !== 'create-table') return true;
   const table = schema.tableNamed(job.database, job.table);
   return table === undefined || hasTransactions(table);
@@ -226,7 +234,7 @@ function readStatement(text: string, sqlMode: string): Statement | undefined {
 }
 
 /** Returns the fields of the event that depend on the kind of statement. */
-function partsOf(statement: Statement, place: Place, { hasChanged }: DdlEventOptions): Partial<QueryEvent> {
+function partsOf(statement: Statement, place: DdlTextContext, { hasChanged }: DdlEventOptions): Partial<QueryEvent> {
   const { job, database } = place;
   const timeZone = String(job.session['time_zone'] ?? 'SYSTEM');
   switch (statement.kind) {
@@ -304,7 +312,7 @@ function partsOf(statement: Statement, place: Place, { hasChanged }: DdlEventOpt
   }
 }
 
-function changed({ database }: Place, tables: readonly TableName[]): Pick<QueryEvent, 'changedDatabases'> {
+function changed({ database }: DdlTextContext, tables: readonly TableName[]): Pick<QueryEvent, 'changedDatabases'> {
   const names = new Set(tables.map(({ schema }) => schema?.name ?? database));
   return { changedDatabases: [...names].sort().reverse() };
 }
@@ -326,7 +334,7 @@ function isTimeText({ kind }: Expression): boolean {
   return isLiteralKind(kind) && kind !== 'null';
 }
 
-function dependsOnTime({ actions, table }: AlterTable, { schema, database }: Place): boolean {
+function dependsOnTime({ actions, table }: AlterTable, { schema, database }: DdlTextContext): boolean {
   return actions.some((action) => {
     if (action.kind === 'set-default') {
       const columns = schema.tableNamed(table.schema?.name ?? database, table.name.name)?.columns;

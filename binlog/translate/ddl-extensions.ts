@@ -15,7 +15,7 @@ const OTHER_OPTIONS: ReadonlySet<string> = new Set([
   'ttl_job_interval',
 ]);
 
-function isForeignOption(option: TableOption): boolean {
+function isExtensionOption(option: TableOption): boolean {
   return (
     option.kind === 'ttl' ||
     option.kind === 'placement-policy' ||
@@ -23,15 +23,15 @@ function isForeignOption(option: TableOption): boolean {
   );
 }
 
-function isForeignIndex({ clustered, global }: IndexOptions): boolean {
+function isExtensionIndex({ clustered, global }: IndexOptions): boolean {
   return clustered !== undefined || global !== undefined;
 }
 
 /** Returns whether a CREATE TABLE uses extensions. It is then logged in the form of SHOW CREATE TABLE. */
 export function usesExtensions({ columns, constraints, options }: CreateTable): boolean {
   return (
-    options.some(isForeignOption) ||
-    constraints.some((constraint) => constraint.kind === 'index' && isForeignIndex(constraint.options)) ||
+    options.some(isExtensionOption) ||
+    constraints.some((constraint) => constraint.kind === 'index' && isExtensionIndex(constraint.options)) ||
     columns.some((column) =>
       column.options.some(
         (option) => option.kind === 'auto-random' || (option.kind === 'primary-key' && option.clustered !== undefined),
@@ -42,10 +42,10 @@ export function usesExtensions({ columns, constraints, options }: CreateTable): 
 
 /** Returns whether an ALTER TABLE consists only of extensions. */
 export function hasOnlyExtensions({ actions }: AlterTable): boolean {
-  return actions.length > 0 && actions.every(isForeignAction);
+  return actions.length > 0 && actions.every(isExtensionAction);
 }
 
-function isForeignAction(action: AlterTableAction): boolean {
+function isExtensionAction(action: AlterTableAction): boolean {
   switch (action.kind) {
     case 'set-tiflash-replica':
     case 'partition-placement':
@@ -53,7 +53,7 @@ function isForeignAction(action: AlterTableAction): boolean {
     case 'other':
       return true;
     case 'options':
-      return action.options.every(isForeignOption);
+      return action.options.every(isExtensionOption);
     default:
       return false;
   }

@@ -14,13 +14,13 @@ import {
 } from '../../parser/index.ts';
 import { type DdlJob, quoteIdentifier, showCreateTable } from '../../sql/index.ts';
 import { usesExtensions } from './ddl-extensions.ts';
-import type { FollowedSchema } from './followed-schema.ts';
+import type { TrackedSchema } from './followed-schema.ts';
 
-export interface Place {
+export interface DdlTextContext {
   readonly job: Pick<DdlJob, 'query' | 'session' | 'database' | 'table'>;
   /** The default database for unqualified names. */
   readonly database: string;
-  readonly schema: FollowedSchema;
+  readonly schema: TrackedSchema;
 }
 
 function nameIn(database: string, { schema, name }: TableName): string {
@@ -36,7 +36,7 @@ export function dropText({ ifExists, tables }: DropTable, database: string): str
  * Returns the text of a CREATE TABLE. It is regenerated from the table if the statement has a SELECT, whose rows are
  * logged separately, or clauses that MySQL does not support.
  */
-export function tableText(statement: CreateTable, { job, database, schema }: Place): string {
+export function tableText(statement: CreateTable, { job, database, schema }: DdlTextContext): string {
   if (statement.as === undefined && !usesExtensions(statement)) return job.query;
   const table = schema.tableNamed(job.database, job.table);
   if (table === undefined) return job.query;
@@ -53,7 +53,7 @@ const GIVEN_OPTIONS: Readonly<Record<string, RegExp>> = {
 };
 
 /** Returns the CREATE TABLE … START TRANSACTION statement that precedes the rows of a CREATE TABLE … SELECT. */
-export function filledTableText(statement: CreateTable, { job, database, schema }: Place): string {
+export function filledTableText(statement: CreateTable, { job, database, schema }: DdlTextContext): string {
   const table = schema.tableNamed(job.database, job.table);
   if (table === undefined) return job.query;
   const shown = showCreateTable(job.database, table, 1n);
@@ -86,16 +86,16 @@ export function accountOf(account: string): Account {
   return { user: account.slice(0, at), host: account.slice(at + 1) };
 }
 
-function storedView({ view }: CreateView, { database, schema }: Place) {
+function storedView({ view }: CreateView, { database, schema }: DdlTextContext) {
   return schema.tableNamed(view.schema?.name ?? database, view.name.name)?.view;
 }
 
-export function definerOf(statement: CreateView, place: Place): Account | undefined {
+export function definerOf(statement: CreateView, place: DdlTextContext): Account | undefined {
   const definer = storedView(statement, place)?.definer;
   return definer === undefined ? undefined : accountOf(definer);
 }
 
-export function viewText(statement: CreateView, place: Place): string {
+export function viewText(statement: CreateView, place: DdlTextContext): string {
   const { view, mode, columns, query } = statement;
   const text = Buffer.from(place.job.query);
   const stored = storedView(statement, place);

@@ -10,8 +10,8 @@
 import type { KvPair, Task, Ts } from '../../base/index.ts';
 import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
-import { ChangesGone, type Storage } from '../../tikv-lite/index.ts';
-import type { DefinitionChange, FollowedSchema, FollowedTable } from './followed-schema.ts';
+import { ChangesCollectedError, type Storage } from '../../tikv-lite/index.ts';
+import type { DefinitionChange, TrackedSchema, TrackedTable } from './followed-schema.ts';
 import type { TransactionEvents } from './transaction-events.ts';
 
 const PAGE_ROWS = 1024;
@@ -21,9 +21,9 @@ export const FILLING_ORDER = 2 ** 28;
 /** Returns the bulk-filled table that `definitions` create or swap in, if any. `schema` must already include them. */
 export function filledTable(
   definitions: readonly DefinitionChange[],
-  schema: FollowedSchema,
+  schema: TrackedSchema,
   job: DdlJob | undefined,
-): FollowedTable | undefined {
+): TrackedTable | undefined {
   for (const { definition, value, isKnown } of definitions) {
     if (definition.kind !== 'table' || value === undefined || isKnown) continue;
     const table = schema.table(definition.id);
@@ -46,7 +46,7 @@ export interface RowSource {
 
 /** Yields the table's rows in pages. Throws ChangesGone instead of a page that garbage collection may have changed. */
 export async function* rowsAt(
-  table: FollowedTable,
+  table: TrackedTable,
   { storage, commitTs }: RowSource,
 ): AsyncGenerator<readonly KvPair[]> {
   for (const range of recordRanges(table.info)) {
@@ -56,7 +56,9 @@ export async function* rowsAt(
         const page = await scanner.next(PAGE_ROWS);
         const safePoint = await storage.garbage?.safePoint();
         if (safePoint !== undefined && safePoint > commitTs)
-          throw new ChangesGone(`the rows loaded at ${commitTs} are gone: garbage was collected up to ${safePoint}`);
+          throw new ChangesCollectedError(
+            `the rows loaded at ${commitTs} are gone: garbage was collected up to ${safePoint}`,
+          );
         if (page.length === 0) break;
         yield page;
       }
@@ -66,7 +68,7 @@ export async function* rowsAt(
   }
 }
 
-export async function writeRows(events: TransactionEvents, table: FollowedTable, source: RowSource): Promise<void> {
+export async function writeRows(events: TransactionEvents, table: TrackedTable, source: RowSource): Promise<void> {
   for await (const page of rowsAt(table, source)) {
     for (const { key, value } of page)
       events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });

@@ -28,14 +28,14 @@ import { StoredRows } from './stored-rows.ts';
 import { hasOnlyRowKeys } from './write-set.ts';
 
 /** A table that refers to another one by a foreign key. */
-export interface Child {
-  readonly table: FollowedTable;
+export interface ChildReference {
+  readonly table: TrackedTable;
   readonly foreignKey: ForeignKeyInfo;
 }
 
-const NOWHERE = { seconds: 0, serverId: 0 };
+const EMPTY_ORIGIN = { seconds: 0, serverId: 0 };
 
-export class FollowedTable {
+export class TrackedTable {
   readonly info: TableInfo;
   readonly database: string;
   readonly format: TableFormat;
@@ -51,14 +51,14 @@ export class FollowedTable {
   readonly hashScanRisks: HashScanRisks | undefined;
   /** False if the declared storage engine is non-transactional in MySQL. */
   readonly hasTransactions: boolean;
-  readonly #schema: FollowedSchema;
+  readonly #schema: TrackedSchema;
   readonly #maps: Partial<Record<RowMetadata, Buffer>> = {};
   readonly #keyedMaps: Partial<Record<RowMetadata, Buffer>> = {};
-  #children: readonly Child[] | undefined;
+  #children: readonly ChildReference[] | undefined;
   /** Null until it has been computed. */
   #tables: readonly string[] | undefined | null = null;
 
-  constructor(schema: FollowedSchema, database: string, info: TableInfo) {
+  constructor(schema: TrackedSchema, database: string, info: TableInfo) {
     this.#schema = schema;
     this.database = database;
     this.info = info;
@@ -78,7 +78,7 @@ export class FollowedTable {
     );
   }
 
-  get children(): readonly Child[] {
+  get children(): readonly ChildReference[] {
     this.#children ??= this.#schema.childrenOf(this.database, this.info.name);
     return this.#children;
   }
@@ -111,7 +111,7 @@ export class FollowedTable {
       const out = new EventBuffer(256);
       const key = isReplaced ? uniqueKey.map((column) => ({ column, prefix: 0 })) : primaryKey;
       const hasGeneratedKey = this.#schema.flagsGeneratedKeys && generatedKeyOf(this.info) !== undefined;
-      tableMap(out, NOWHERE, this.number, { ...this.format, primaryKey: key, hasGeneratedKey }, metadata);
+      tableMap(out, EMPTY_ORIGIN, this.number, { ...this.format, primaryKey: key, hasGeneratedKey }, metadata);
       map = Buffer.from(out.view);
       maps[metadata] = map;
     }
@@ -130,11 +130,11 @@ function withoutJsonDefaults(table: TableInfo): TableInfo {
   return { ...table, columns };
 }
 
-const WITHOUT_TRANSACTIONS: ReadonlySet<string> = new Set(['myisam', 'memory', 'csv', 'archive']);
+const NON_TRANSACTIONAL_ENGINES: ReadonlySet<string> = new Set(['myisam', 'memory', 'csv', 'archive']);
 
 /** Returns whether the table's declared storage engine is transactional in MySQL. */
 export function hasTransactions({ options }: Pick<TableInfo, 'options'>): boolean {
-  return !WITHOUT_TRANSACTIONS.has((options['engine'] ?? '').toLowerCase());
+  return !NON_TRANSACTIONAL_ENGINES.has((options['engine'] ?? '').toLowerCase());
 }
 
 /** Returns whether a foreign key action changes the referencing rows. */
@@ -180,10 +180,10 @@ interface KnownTable {
   readonly info: TableInfo;
   /** Set if the table was renamed into another database and its record does not show that yet. */
   readonly database?: string;
-  followed: FollowedTable | undefined;
+  followed: TrackedTable | undefined;
 }
 
-export class FollowedSchema {
+export class TrackedSchema {
   readonly #databases = new Map<number, string>();
   readonly #tables = new Map<number, KnownTable>();
   /** The foreign keys by referenced table, keyed as `database\0table`. */
@@ -224,10 +224,10 @@ export class FollowedSchema {
    * Returns a table by its id or a partition id. Returns undefined for ids whose rows are not logged: views, shadow
    * tables, their change records, and dropped tables.
    */
-  table(id: number): FollowedTable | undefined {
+  table(id: number): TrackedTable | undefined {
     const known = this.#tables.get(id) ?? this.#tables.get(this.#tableOfPartition(id) ?? -1);
     if (known === undefined || known.info.view !== undefined) return undefined;
-    known.followed ??= new FollowedTable(this, known.database ?? this.databaseOf(known.info), known.info);
+    known.followed ??= new TrackedTable(this, known.database ?? this.databaseOf(known.info), known.info);
     return known.followed;
   }
 
@@ -263,7 +263,7 @@ export class FollowedSchema {
     }
   }
 
-  childrenOf(database: string, name: string): readonly Child[] {
+  childrenOf(database: string, name: string): readonly ChildReference[] {
     const children = this.#referencesTo(database, name);
     return children.flatMap(({ table, foreignKey }) => {
       const child = this.table(table.id);

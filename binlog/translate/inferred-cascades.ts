@@ -8,12 +8,12 @@ import type { Datum } from '../../engine/index.ts';
 import type { EventBuffer } from '../format/event-buffer.ts';
 import { ROWS_FLAG, ROWS_FLAGS_AT } from '../format/event-types.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type Child, type FollowedTable, isCascading } from './followed-schema.ts';
+import { type ChildReference, isCascading, type TrackedTable } from './followed-schema.ts';
 import { actionOf } from './reached-tables.ts';
 import type { StoredChange } from './transaction-events.ts';
 
-interface OpenCase {
-  readonly table: FollowedTable;
+interface PossibleCascade {
+  readonly table: TrackedTable;
   readonly kind: ChangeKind;
   /** The offsets of the events in the buffer. */
   starts: number[];
@@ -21,7 +21,7 @@ interface OpenCase {
 
 export class InferredCascades {
   /** The events whose cause may still arrive. */
-  #open: OpenCase[] = [];
+  #open: PossibleCascade[] = [];
   readonly #putsParentsFirst: boolean;
 
   /** `putsParentsFirst` is true if cascaded rows precede the rows that they cascade to in turn, as in MySQL. */
@@ -30,7 +30,7 @@ export class InferredCascades {
   }
 
   /** Records the start of an event. Returns false if no foreign key action can have caused it. */
-  note(table: FollowedTable, kind: ChangeKind, start: number, isGoingOn: boolean): boolean {
+  note(table: TrackedTable, kind: ChangeKind, start: number, isGoingOn: boolean): boolean {
     if (kind === 'write' || !table.isReachable) return false;
     const last = this.#open.at(-1);
     if (isGoingOn && last !== undefined && last.table === table) last.starts.push(start);
@@ -39,14 +39,14 @@ export class InferredCascades {
   }
 
   /** Called when `change` starts an event. Flags the earlier events that it caused, directly or transitively. */
-  causedBy(out: EventBuffer, table: FollowedTable, kind: ChangeKind, change: StoredChange): void {
+  causedBy(out: EventBuffer, table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
     if (this.#open.length === 0 || kind === 'write') return;
-    let causes = causesIn(table, kind).filter(({ child }) => isFollowed(table, child, kind, change));
+    let causes = causesIn(table, kind).filter(({ child }) => causesCascade(table, child, kind, change));
     while (causes.length > 0) {
-      const followed: OpenCase[] = [];
+      const followed: PossibleCascade[] = [];
       this.#open = this.#open.filter((earlier) => {
         if (!causes.some((cause) => cause.child.table === earlier.table && isCause(cause, earlier.kind))) return true;
-        mark(out, earlier.starts);
+        flagNoForeignKeyChecks(out, earlier.starts);
         followed.push(earlier);
         return false;
       });
@@ -61,31 +61,31 @@ export class InferredCascades {
    */
   leave(out: EventBuffer): void {
     for (const open of this.#open) {
-      mark(out, open.starts);
+      flagNoForeignKeyChecks(out, open.starts);
       open.starts = [];
     }
   }
 
   /** Called at the end of a statement. Returns the remaining events, which the statement caused directly. */
-  rest(): readonly Pick<OpenCase, 'table' | 'kind'>[] {
+  rest(): readonly Pick<PossibleCascade, 'table' | 'kind'>[] {
     const rest = this.#open;
     if (rest.length > 0) this.#open = [];
     return rest;
   }
 }
 
-function mark(out: EventBuffer, starts: readonly number[]): void {
+function flagNoForeignKeyChecks(out: EventBuffer, starts: readonly number[]): void {
   for (const start of starts) out.flag(start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
 }
 
 /** A change of a table that may cascade through a foreign key. */
 interface Cause {
-  readonly table: FollowedTable;
+  readonly table: TrackedTable;
   readonly kind: ChangeKind;
-  readonly child: Child;
+  readonly child: ChildReference;
 }
 
-function causesIn(table: FollowedTable, kind: ChangeKind): Cause[] {
+function causesIn(table: TrackedTable, kind: ChangeKind): Cause[] {
   return table.children.filter((child) => isCascading(actionOf(child, kind))).map((child) => ({ table, kind, child }));
 }
 
@@ -104,7 +104,7 @@ export interface Orphan {
 }
 
 /** Returns undefined if the row cannot be deleted by a self-referencing foreign key. */
-export function orphanOf(table: FollowedTable, { beforeKey, before }: StoredChange): Orphan | undefined {
+export function orphanOf(table: TrackedTable, { beforeKey, before }: StoredChange): Orphan | undefined {
   const key = table.selfReference;
   if (key === undefined || before === undefined) return undefined;
   const valuesOf = (row: readonly Datum[], names: readonly string[]): readonly Datum[] =>
@@ -124,7 +124,12 @@ export function orphanOf(table: FollowedTable, { beforeKey, before }: StoredChan
 }
 
 /** Returns whether a change cascades. An update does so only if it changed a referenced column. */
-function isFollowed(table: FollowedTable, { foreignKey }: Child, kind: ChangeKind, change: StoredChange): boolean {
+function causesCascade(
+  table: TrackedTable,
+  { foreignKey }: ChildReference,
+  kind: ChangeKind,
+  change: StoredChange,
+): boolean {
   const { beforeKey, before, afterKey, after } = change;
   if (kind === 'delete' || before === undefined || after === undefined) return true;
   const [old, next] = [table.rows.read(beforeKey, before), table.rows.read(afterKey, after)];

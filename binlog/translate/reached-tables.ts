@@ -2,31 +2,31 @@
 
 import type { ForeignKeyInfo } from '../../engine/index.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type Child, type FollowedTable, isCascading } from './followed-schema.ts';
+import { type ChildReference, isCascading, type TrackedTable } from './followed-schema.ts';
 
-export function actionOf({ foreignKey }: Child, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
+export function actionOf({ foreignKey }: ChildReference, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
   return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;
 }
 
 interface Reached {
-  readonly table: FollowedTable;
+  readonly table: TrackedTable;
   readonly kind: ChangeKind;
   /** The tables on the path from the directly changed table. */
-  readonly path: readonly FollowedTable[];
+  readonly path: readonly TrackedTable[];
 }
 
 /** Limits the number of paths. MySQL maps a table once for each foreign key path to it, and there may be many. */
-const MAX_WAYS = 256;
+const MAX_CASCADE_PATHS = 256;
 
 /**
  * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. With `byWays`, a table is
  * listed once per path. With `mayGo`, inserted rows count as deletes too, because they may have replaced others.
  */
 export function reachedTables(
-  changed: ReadonlyMap<FollowedTable, ChangeKind>,
+  changed: ReadonlyMap<TrackedTable, ChangeKind>,
   { byWays, mayGo }: { readonly byWays: boolean; readonly mayGo: boolean },
-): FollowedTable[] {
-  const reached: FollowedTable[] = [];
+): TrackedTable[] {
+  const reached: TrackedTable[] = [];
   for (const [root, change] of changed) {
     const kind = mayGo ? 'delete' : change;
     if (kind === 'write' || root.children.length === 0) continue;
@@ -35,7 +35,7 @@ export function reachedTables(
     for (const at of queue) {
       for (const child of byWays ? byName(at.table.children) : at.table.children) {
         const { table } = child;
-        const isKnown = byWays && queue.length < MAX_WAYS ? at.path.includes(table) : seen.has(table);
+        const isKnown = byWays && queue.length < MAX_CASCADE_PATHS ? at.path.includes(table) : seen.has(table);
         if (!isCascading(actionOf(child, at.kind)) || isKnown) continue;
         seen.add(table);
         reached.push(table);
@@ -47,7 +47,7 @@ export function reachedTables(
   return reached;
 }
 
-function byName(children: readonly Child[]): readonly Child[] {
-  const nameOf = ({ table, foreignKey }: Child): string => `${table.database}/${foreignKey.name}`;
+function byName(children: readonly ChildReference[]): readonly ChildReference[] {
+  const nameOf = ({ table, foreignKey }: ChildReference): string => `${table.database}/${foreignKey.name}`;
   return children.toSorted((left, right) => (nameOf(left) < nameOf(right) ? -1 : 1));
 }

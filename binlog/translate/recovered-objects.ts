@@ -8,7 +8,7 @@
 
 import type { DefinitionNote, RowsNote } from '../../sql/index.ts';
 import { FILLING_ORDER, type RowSource, rowsAt } from './filled-table.ts';
-import type { FollowedTable } from './followed-schema.ts';
+import type { TrackedTable } from './followed-schema.ts';
 import type { LogEntry } from './log-entry.ts';
 import type { TransactionEvents } from './transaction-events.ts';
 
@@ -22,7 +22,7 @@ export interface EntryBuilder {
   /** Returns undefined if this binlog omits the statement. */
   statement(note: DefinitionNote): LogEntry | undefined;
   /** Returns undefined if the table's rows belong to another stream. */
-  table(id: number): FollowedTable | undefined;
+  table(id: number): TrackedTable | undefined;
   begin(): TransactionEvents;
   end(events: TransactionEvents): LogEntry;
 }

@@ -23,7 +23,7 @@ import type { EventBuffer } from '../format/event-buffer.ts';
 import { isReplicated, type TableFormat } from '../format/table-format.ts';
 
 /** The methods for converting a column's stored bytes to those of an event. */
-const WAY = {
+const ENCODING = {
   /** The slow path, which decodes the value: JSON, strings in other character sets, and non-integer primary keys. */
   long: 0,
   /** Integers, which are little-endian in both formats. */
@@ -49,7 +49,7 @@ const MAX_FIXED_BYTES = 12;
 const utc = findTimeZone('UTC') as TimeZone;
 const scratch = new DataView(new ArrayBuffer(8));
 
-interface WayOf {
+interface ColumnEncoding {
   readonly way: number;
   /**
    * The size of the number or of a string's length prefix. For a temporal type, it is the number of fractional digits.
@@ -61,21 +61,21 @@ export class StoredRows {
   readonly #table: TableInfo;
   readonly #format: TableFormat;
   readonly #columns: readonly ColumnInfo[];
-  readonly #ways: readonly number[];
+  readonly #encodings: readonly number[];
   readonly #sizes: readonly number[];
   readonly #ids: readonly number[];
   /** The slot of each column in the previous row, which is usually the same in the next. */
   readonly #hints: number[];
   readonly #handleAt: number;
   readonly #decoders: (RowDecoder | undefined)[] = [];
-  #whole: RowDecoder | undefined;
+  #fullRowDecoder: RowDecoder | undefined;
 
   constructor(table: TableInfo, format: TableFormat) {
     this.#table = table;
     this.#format = format;
     this.#columns = table.columns.filter(isReplicated);
-    const ways = this.#columns.map((column, i) => wayOf(table, column, format.columns[i]?.format.metadata ?? []));
-    this.#ways = ways.map(({ way }) => way);
+    const ways = this.#columns.map((column, i) => encodingOf(table, column, format.columns[i]?.format.metadata ?? []));
+    this.#encodings = ways.map(({ way }) => way);
     this.#sizes = ways.map(({ size }) => size);
     this.#ids = this.#columns.map(({ id }) => id);
     this.#hints = this.#columns.map((_, i) => i);
@@ -84,13 +84,13 @@ export class StoredRows {
 
   /** Decodes the values of the event's columns, with TIMESTAMP in UTC. */
   read(key: Key, row: Uint8Array): Datum[] {
-    this.#whole ??= new RowDecoder(this.#table, this.#columns);
-    return this.#whole.decode(handleOfRecordKey(key), row, utc);
+    this.#fullRowDecoder ??= new RowDecoder(this.#table, this.#columns);
+    return this.#fullRowDecoder.decode(handleOfRecordKey(key), row, utc);
   }
 
   /** Writes an image with all columns. */
   write(out: EventBuffer, key: Key, row: Uint8Array): void {
-    const ways = this.#ways;
+    const ways = this.#encodings;
     const hints = this.#hints;
     const count = ways.length;
     const nulls = out.length;
@@ -107,7 +107,7 @@ export class StoredRows {
     for (let i = 0; i < count; i++) {
       const way = ways[i]!;
       const size = this.#sizes[i]!;
-      if (way === WAY.handle) {
+      if (way === ENCODING.handle) {
         at = writeHandle(bytes, at, key, this.#handleAt, size);
         continue;
       }
@@ -121,7 +121,7 @@ export class StoredRows {
         }
         if (slot >= 0) hints[i] = slot;
       }
-      if (way !== WAY.long && slot >= 0) {
+      if (way !== ENCODING.long && slot >= 0) {
         const start = slot === 0 ? data : data + endOf(row, offsets, slot - 1, isLarge);
         const next = writeCell(bytes, at, row, start, data + endOf(row, offsets, slot, isLarge), way, size);
         if (next >= 0) {
@@ -152,57 +152,57 @@ export class StoredRows {
   }
 }
 
-function wayOf(table: TableInfo, column: ColumnInfo, metadata: readonly number[]): WayOf {
+function encodingOf(table: TableInfo, column: ColumnInfo, metadata: readonly number[]): ColumnEncoding {
   const { type, declaredType } = column;
-  const way = plainWayOf(column, metadata);
+  const way = plainEncodingOf(column, metadata);
   if (!isStoredInHandle(table, column)) return way;
-  const isWhole = way.way === WAY.signed || way.way === WAY.unsigned;
+  const isWhole = way.way === ENCODING.signed || way.way === ENCODING.unsigned;
   return table.pkIsHandle && declaredType === undefined && type.class === 'int' && isWhole
-    ? { way: WAY.handle, size: way.size }
-    : { way: WAY.long, size: 0 };
+    ? { way: ENCODING.handle, size: way.size }
+    : { way: ENCODING.long, size: 0 };
 }
 
 const INTEGER_BYTES: Readonly<Record<string, number>> = { tinyint: 1, smallint: 2, mediumint: 3, int: 4, bigint: 8 };
 
-function plainWayOf({ type, declaredType }: ColumnInfo, metadata: readonly number[]): WayOf {
+function plainEncodingOf({ type, declaredType }: ColumnInfo, metadata: readonly number[]): ColumnEncoding {
   const [first = 0, second = 0] = metadata;
-  if (declaredType !== undefined) return { way: WAY.text, size: 4 };
+  if (declaredType !== undefined) return { way: ENCODING.text, size: 4 };
   switch (type.name) {
     case 'tinyint':
     case 'smallint':
     case 'mediumint':
     case 'int':
     case 'bigint':
-      return { way: type.unsigned ? WAY.unsigned : WAY.signed, size: INTEGER_BYTES[type.name] ?? 8 };
+      return { way: type.unsigned ? ENCODING.unsigned : ENCODING.signed, size: INTEGER_BYTES[type.name] ?? 8 };
     case 'year':
-      return { way: WAY.year, size: 1 };
+      return { way: ENCODING.year, size: 1 };
     case 'bit':
-      return { way: WAY.bit, size: (type.length + 7) >> 3 };
+      return { way: ENCODING.bit, size: (type.length + 7) >> 3 };
     case 'enum':
     case 'set':
-      return { way: WAY.unsigned, size: second };
+      return { way: ENCODING.unsigned, size: second };
     case 'float':
-      return { way: WAY.float, size: 4 };
+      return { way: ENCODING.float, size: 4 };
     case 'double':
-      return { way: WAY.double, size: 8 };
+      return { way: ENCODING.double, size: 8 };
     case 'decimal':
-      return { way: WAY.decimal, size: (type.length << 8) | type.scale };
+      return { way: ENCODING.decimal, size: (type.length << 8) | type.scale };
     case 'date':
-      return { way: WAY.date, size: 0 };
+      return { way: ENCODING.date, size: 0 };
     case 'datetime':
-      return { way: WAY.datetime, size: type.scale };
+      return { way: ENCODING.datetime, size: type.scale };
     case 'timestamp':
-      return { way: WAY.timestamp, size: type.scale };
+      return { way: ENCODING.timestamp, size: type.scale };
     case 'time':
     case 'json':
     case 'null':
-      return { way: WAY.long, size: 0 };
+      return { way: ENCODING.long, size: 0 };
     default: {
       const isCopied = type.class === 'bytes' || type.charset.name === 'utf8mb4' || type.charset.name === 'utf8mb3';
-      if (!isCopied) return { way: WAY.long, size: 0 };
+      if (!isCopied) return { way: ENCODING.long, size: 0 };
       const isBlob = type.name.endsWith('text') || type.name.endsWith('blob');
       const size = isBlob ? first : type.length * type.charset.maxBytes > 255 ? 2 : 1;
-      return { way: type.name === 'binary' ? WAY.stripped : WAY.text, size };
+      return { way: type.name === 'binary' ? ENCODING.stripped : ENCODING.text, size };
     }
   }
 }
@@ -251,30 +251,30 @@ function writeCell(
   size: number,
 ): number {
   switch (way) {
-    case WAY.signed:
+    case ENCODING.signed:
       return writeInteger(out, at, row, start, end, size, row[end - 1]! > 127 ? 255 : 0);
-    case WAY.unsigned:
+    case ENCODING.unsigned:
       return writeInteger(out, at, row, start, end, size, 0);
-    case WAY.text:
+    case ENCODING.text:
       return writeText(out, at, row, start, end, size);
-    case WAY.stripped: {
+    case ENCODING.stripped: {
       let last = end;
       while (last > start && row[last - 1] === 0) last--;
       return writeText(out, at, row, start, last, size);
     }
-    case WAY.decimal: {
+    case ENCODING.decimal: {
       if (row[start]! !== size >> 8 || row[start + 1]! !== (size & 255)) return -1;
       for (let i = start + 2; i < end; i++) out[at++] = row[i]!;
       return at;
     }
-    case WAY.double:
-    case WAY.float:
+    case ENCODING.double:
+    case ENCODING.float:
       return writeReal(out, at, row, start, size);
-    case WAY.date:
-    case WAY.datetime:
-    case WAY.timestamp:
+    case ENCODING.date:
+    case ENCODING.datetime:
+    case ENCODING.timestamp:
       return end - start === 8 ? writeTime(out, at, row, start, way, size) : -1;
-    case WAY.year: {
+    case ENCODING.year: {
       const year = row[start]! | (end - start > 1 ? row[start + 1]! << 8 : 0);
       out[at] = year < 1900 ? 0 : year - 1900;
       return at + 1;
@@ -341,14 +341,14 @@ function writeReal(out: Buffer, at: number, row: Uint8Array, start: number, size
  * microseconds (24).
  */
 function writeTime(out: Buffer, at: number, row: Uint8Array, start: number, way: number, scale: number): number {
-  if (way === WAY.datetime) {
+  if (way === ENCODING.datetime) {
     out[at] = row[start + 7]! ^ 0x80;
     for (let i = 1; i < 5; i++) out[at + i] = row[start + 7 - i]!;
     return writeFraction(out, at + 5, row, start, scale);
   }
   const high = u32(row, start + 4);
   const date = high >>> 9;
-  if (way === WAY.date) {
+  if (way === ENCODING.date) {
     const months = date >>> 5;
     const year = Math.floor(months / 13);
     const packed = (date & 31) | ((months - year * 13) << 5) | (year << 9);

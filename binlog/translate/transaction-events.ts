@@ -24,7 +24,7 @@ import {
 } from '../format/rows-event.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
 import { EntryPieces } from './entry-pieces.ts';
-import type { FollowedTable } from './followed-schema.ts';
+import type { TrackedTable } from './followed-schema.ts';
 import { EventBreaks } from './hash-scan.ts';
 import { InferredCascades, type Orphan, orphanOf } from './inferred-cascades.ts';
 import { reachedTables } from './reached-tables.ts';
@@ -35,7 +35,7 @@ import type { WrittenColumns } from './written-columns.ts';
 /** MySQL's binlog_row_event_max_size, which excludes the event header. */
 const MAX_ROWS_BYTES = 8192;
 /** Events leave the buffer in chunks of about this size. */
-const PIECE_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 
 /** The offset of the options in a QUERY event: after the header, the 13-byte post-header and the status code. */
 const OPTIONS_AT = HEADER_BYTES + 14;
@@ -51,13 +51,13 @@ export interface StatementSettings {
   /** True for REPLACE, which may delete rows, whether or not it actually does. */
   readonly replaces?: boolean | undefined;
   /** The tables that the statement might have written. They are mapped before the others. */
-  readonly tables?: readonly FollowedTable[] | undefined;
+  readonly tables?: readonly TrackedTable[] | undefined;
 }
 
 /** A replica takes the time zone from any QUERY event. This statement carries one and has no other effect. */
-const ZONE_CARRIER = 'SAVEPOINT `shoal_time_zone`';
+const TIME_ZONE_SAVEPOINT = 'SAVEPOINT `shoal_time_zone`';
 
-const ORDINARY: StatementSettings = {};
+const DEFAULT_SETTINGS: StatementSettings = {};
 
 /** The stored row before and after a change. One of the two may be absent. */
 export interface StoredChange {
@@ -81,24 +81,24 @@ interface OpenStatement {
   mapsAt: number;
   mapsEnd: number;
   place: number | undefined;
-  mapped: FollowedTable | undefined;
+  mapped: TrackedTable | undefined;
   /** The tables that the statement changes directly, with the kind of change. */
-  readonly changed: Map<FollowedTable, ChangeKind>;
+  readonly changed: Map<TrackedTable, ChangeKind>;
   /** The tables in which foreign key actions have changed rows. */
-  cascaded: Set<FollowedTable> | undefined;
+  cascaded: Set<TrackedTable> | undefined;
 }
 
 interface OpenEvent {
   readonly start: number;
   readonly kind: ChangeKind;
-  readonly table: FollowedTable;
+  readonly table: TrackedTable;
   readonly images: Images;
   readonly firstRowAt: number;
   /** The event's first row, until it is known whether a self-referencing foreign key deleted it (`selfReference`). */
   undecided: Orphan | undefined;
 }
 
-export interface TransactionFacts {
+export interface TransactionMetadata {
   readonly origin: Origin;
   readonly metadata: RowMetadata;
   /** True if the events must match MySQL 9.7 exactly, which older event formats do not. */
@@ -122,7 +122,7 @@ export class TransactionEvents {
   #loggedZone: string | undefined;
   readonly #out: EventBuffer;
   readonly #pieces: EntryPieces;
-  readonly #facts: TransactionFacts;
+  readonly #metadata: TransactionMetadata;
   #settings: { readonly statement: number; readonly settings: StatementSettings } | undefined;
   #statement: OpenStatement | undefined;
   #event: OpenEvent | undefined;
@@ -137,8 +137,8 @@ export class TransactionEvents {
   #frame: TransactionFrame | undefined;
 
   /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
-  constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionFacts) {
-    this.#facts = facts;
+  constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionMetadata) {
+    this.#metadata = facts;
     this.#inferred = facts.hasRecordedCascades ? undefined : new InferredCascades(facts.isExact);
     this.#out = out;
     this.#pieces = new EntryPieces(temporaryFiles);
@@ -160,7 +160,7 @@ export class TransactionEvents {
     this.#endStatement();
     const frame = this.begin(order);
     this.#loggedZone = (session ?? frame.session).timeZone ?? this.#loggedZone;
-    query(this.#out, this.#facts.origin, {
+    query(this.#out, this.#metadata.origin, {
       ...(session ?? frame.session),
       database,
       text,
@@ -171,10 +171,10 @@ export class TransactionEvents {
   /** Adds the CREATE TABLE statement of a transaction that also fills the table. */
   definition(event: QueryEvent): void {
     this.begin(0);
-    query(this.#out, this.#facts.origin, event);
+    query(this.#out, this.#metadata.origin, event);
   }
 
-  change(order: number, table: FollowedTable, change: StoredChange): void {
+  change(order: number, table: TrackedTable, change: StoredChange): void {
     this.#hasRows = true;
     this.#hasTransactions ||= table.hasTransactions;
     if (this.timeZone !== undefined) this.#logTimeZone(order, this.timeZone);
@@ -183,36 +183,33 @@ export class TransactionEvents {
     if (change.isCascaded === true && this.#inferred === undefined) this.#flagFirstEvent(order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
     if (this.#needsNewEvent(table, change)) this.#closeEvent();
-    const { rowImage: image = 'full', written } = this.#statement?.settings ?? ORDINARY;
+    const { rowImage: image = 'full', written } = this.#statement?.settings ?? DEFAULT_SETTINGS;
     if (image === 'full') this.#wholeRow(table, kind, change);
     else
       this.#partialRow(table, kind, change, {
         image,
         written: written?.of(table, kind),
-        knowsUniqueKeys: this.#facts.knowsUniqueKeys,
+        knowsUniqueKeys: this.#metadata.knowsUniqueKeys,
       });
     if (this.#inferred === undefined) this.#noteCause(table, kind, change);
   }
 
-  #needsNewEvent(
-    { hashScanRisks, rows }: FollowedTable,
-    { beforeKey, before, afterKey, after }: StoredChange,
-  ): boolean {
-    if (hashScanRisks === undefined || before === undefined || !this.#facts.keepsRowsApart) return false;
+  #needsNewEvent({ hashScanRisks, rows }: TrackedTable, { beforeKey, before, afterKey, after }: StoredChange): boolean {
+    if (hashScanRisks === undefined || before === undefined || !this.#metadata.keepsRowsApart) return false;
     this.#breaks ??= new EventBreaks();
     return this.#breaks.precedes(hashScanRisks, rows.read(beforeKey, before), after && rows.read(afterKey, after));
   }
 
   #logTimeZone(order: number, timeZone: string): void {
     const { session } = this.begin(order);
-    if (timeZone !== this.#loggedZone) this.query(order, '', ZONE_CARRIER, { ...session, timeZone });
+    if (timeZone !== this.#loggedZone) this.query(order, '', TIME_ZONE_SAVEPOINT, { ...session, timeZone });
   }
 
   /**
    * A replica applies an event with a cascaded row without foreign key checks, so that it does not cascade again. That
    * is right for the event's other rows too, because all their cascaded changes are logged.
    */
-  #noteCause(table: FollowedTable, kind: ChangeKind, { isCascaded }: StoredChange): void {
+  #noteCause(table: TrackedTable, kind: ChangeKind, { isCascaded }: StoredChange): void {
     const statement = this.#statement as OpenStatement;
     if (isCascaded === true) {
       this.#out.flag((this.#event as OpenEvent).start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
@@ -232,7 +229,7 @@ export class TransactionEvents {
     else this.#beginStatement(number, order);
   }
 
-  #wholeRow(table: FollowedTable, kind: ChangeKind, change: StoredChange): void {
+  #wholeRow(table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
     const { beforeKey, before, afterKey, after } = change;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || event.images !== table.allColumns)
@@ -241,15 +238,15 @@ export class TransactionEvents {
     const at = out.length;
     if (before !== undefined) table.rows.write(out, beforeKey, before);
     if (after !== undefined) table.rows.write(out, afterKey, after);
-    if (at > event.firstRowAt) this.#followed(event, at, change);
+    if (at > event.firstRowAt) this.#handleLaterRow(event, at, change);
   }
 
-  #partialRow(table: FollowedTable, kind: ChangeKind, change: StoredChange, rules: ImageRules): void {
+  #partialRow(table: TrackedTable, kind: ChangeKind, change: StoredChange, rules: ImageRules): void {
     const { beforeKey, before, afterKey, after } = change;
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
     const named = imagesOf(table.format, { before: old, after: next }, rules);
-    const images = this.#facts.keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
+    const images = this.#metadata.keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || !hasSameColumns(event.images, images))
       event = this.#openEvent(table, kind, images, change);
@@ -257,13 +254,13 @@ export class TransactionEvents {
     const at = out.length;
     if (old !== null) writeImage(out, table.format, images.before, old);
     if (next !== null) writeImage(out, table.format, images.after, next);
-    if (at > event.firstRowAt) this.#followed(event, at, change);
+    if (at > event.firstRowAt) this.#handleLaterRow(event, at, change);
   }
 
   /** Handles a row that is not the first of its event. The row starts at offset `at`. */
-  #followed(event: OpenEvent, at: number, change: StoredChange): void {
+  #handleLaterRow(event: OpenEvent, at: number, change: StoredChange): void {
     if (this.#out.length - event.start - HEADER_BYTES > MAX_ROWS_BYTES) this.#moveRow(event, at, change);
-    else if (event.undecided !== undefined) this.#decide(event, change);
+    else if (event.undecided !== undefined) this.#confirmCascade(event, change);
   }
 
   /** Moves the row at offset `at` to a new event, because it makes its event too large. */
@@ -275,7 +272,7 @@ export class TransactionEvents {
     out.bytes(row);
   }
 
-  #decide(event: OpenEvent, change: StoredChange): void {
+  #confirmCascade(event: OpenEvent, change: StoredChange): void {
     if (event.undecided?.goesWith(change) !== true) return;
     event.undecided = undefined;
     this.#out.flag(event.start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
@@ -287,29 +284,23 @@ export class TransactionEvents {
    * Starts a rows event with the change `first`. `isGoingOn` means that it continues the previous event, which reached
    * the size limit.
    */
-  #openEvent(
-    table: FollowedTable,
-    kind: ChangeKind,
-    images: Images,
-    first: StoredChange,
-    isGoingOn = false,
-  ): OpenEvent {
+  #openEvent(table: TrackedTable, kind: ChangeKind, images: Images, first: StoredChange, isGoingOn = false): OpenEvent {
     const out = this.#out;
     this.#closeEvent();
-    if (out.length > PIECE_BYTES) this.#passOn();
+    if (out.length > CHUNK_BYTES) this.#flushEvents();
     const statement = this.#statement as OpenStatement;
     if (statement.mapped === undefined) {
       statement.mapsAt = out.length;
       out.repeat(
-        table.map(this.#facts.metadata, this.#facts.knowsUniqueKeys),
-        this.#facts.origin.seconds,
-        this.#facts.origin.serverId,
+        table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys),
+        this.#metadata.origin.seconds,
+        this.#metadata.origin.serverId,
       );
       statement.mapsEnd = out.length;
       statement.mapped = table;
     }
     const start = out.length;
-    beginRows(out, this.#facts.origin, kind, table.number, table.format, images, statement.flags);
+    beginRows(out, this.#metadata.origin, kind, table.number, table.format, images, statement.flags);
     const undecided = kind === 'delete' && this.#inferred !== undefined ? orphanOf(table, first) : undefined;
     this.#event = { start, kind, table, images, firstRowAt: out.length, undecided };
     if (!isGoingOn) this.#inferred?.causedBy(out, table, kind, first);
@@ -325,7 +316,7 @@ export class TransactionEvents {
 
   #beginStatement(number: number, order: number): void {
     this.#endStatement();
-    const settings = this.#settings?.statement === number ? this.#settings.settings : ORDINARY;
+    const settings = this.#settings?.statement === number ? this.#settings.settings : DEFAULT_SETTINGS;
     const { skipsForeignKeys, skipsUniqueKeys, text } = settings;
     const flags =
       (skipsForeignKeys === true ? ROWS_FLAG.noForeignKeyChecks : 0) |
@@ -334,8 +325,8 @@ export class TransactionEvents {
       (skipsForeignKeys === true ? OPTION.noForeignKeyChecks : 0) |
       (skipsUniqueKeys === true ? OPTION.relaxedUniqueChecks : 0);
     this.begin(order);
-    if (this.#out.length > PIECE_BYTES) this.#passOn();
-    if (text !== undefined) rowsQuery(this.#out, this.#facts.origin, text);
+    if (this.#out.length > CHUNK_BYTES) this.#flushEvents();
+    if (text !== undefined) rowsQuery(this.#out, this.#metadata.origin, text);
     this.#statement = {
       number,
       settings,
@@ -360,7 +351,7 @@ export class TransactionEvents {
     for (const { table, kind } of this.#inferred?.rest() ?? []) rootOf(statement, table, kind);
     const { changed } = statement;
     const reached = reachedTables(changed, {
-      byWays: this.#facts.isExact,
+      byWays: this.#metadata.isExact,
       mayGo: statement.settings.replaces === true,
     });
     // A cascade that returns to a table may go on to others, which the paths above do not include.
@@ -374,7 +365,7 @@ export class TransactionEvents {
       reached.length === 0 &&
       tables.length === 0 &&
       changed.size === 1 &&
-      changed.has(statement.mapped as FollowedTable);
+      changed.has(statement.mapped as TrackedTable);
     if (isMapped && !isNear) return;
     const others = [...changed.keys(), ...reached].filter((table) => !tables.includes(table));
     const maps = this.#mapsOf([...tables, ...others], isNear);
@@ -382,12 +373,12 @@ export class TransactionEvents {
     else this.#pieces.replace(statement.place, maps);
   }
 
-  #mapsOf(tables: readonly FollowedTable[], isNearForeignKey: boolean): Buffer {
-    const { seconds, serverId } = this.#facts.origin;
+  #mapsOf(tables: readonly TrackedTable[], isNearForeignKey: boolean): Buffer {
+    const { seconds, serverId } = this.#metadata.origin;
     const out = new EventBuffer(256 * tables.length);
     for (const table of tables) {
       const at = out.length;
-      out.repeat(table.map(this.#facts.metadata, this.#facts.knowsUniqueKeys), seconds, serverId);
+      out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), seconds, serverId);
       if (isNearForeignKey) out.flag(at + ROWS_FLAGS_AT, MAP_FLAG.nearForeignKey);
     }
     return out.view;
@@ -396,13 +387,13 @@ export class TransactionEvents {
   /** Writes BEGIN, unless that has already been done. */
   begin(order: number): TransactionFrame {
     if (this.#frame !== undefined) return this.#frame;
-    const frame = this.#facts.frameOf(order);
+    const frame = this.#metadata.frameOf(order);
     const { timeZone } = this;
     const isInZone = timeZone === undefined || timeZone === frame.session.timeZone;
     this.#frame = isInZone ? frame : ownFrame({ ...frame.session, timeZone }, frame.branch);
     this.#loggedZone = this.#frame.session.timeZone;
     this.#begin = 'open';
-    this.#out.repeat(this.#frame.first, this.#facts.origin.seconds, this.#facts.origin.serverId);
+    this.#out.repeat(this.#frame.first, this.#metadata.origin.seconds, this.#metadata.origin.serverId);
     return this.#frame;
   }
 
@@ -421,7 +412,7 @@ export class TransactionEvents {
   // ---------------------------------------------------------------------------------------------------------
 
   /** Moves the buffered events to the list of chunks. It must be called between events. */
-  #passOn(): void {
+  #flushEvents(): void {
     const out = this.#out;
     const statement = this.#statement;
     const hasMaps = statement?.mapped !== undefined && statement.place === undefined;
@@ -450,21 +441,21 @@ export class TransactionEvents {
   /** Writes the commit event and returns the chunks, which the caller then owns. */
   finish(commitTs: Ts): EntryPieces {
     this.#endStatement();
-    const isPlain = this.#facts.isExact && this.#hasRows && !this.#hasTransactions;
-    endTransaction(this.#out, this.#facts.origin, this.begin(0), commitTs, isPlain);
+    const isPlain = this.#metadata.isExact && this.#hasRows && !this.#hasTransactions;
+    endTransaction(this.#out, this.#metadata.origin, this.begin(0), commitTs, isPlain);
     this.#pieces.add(this.#out.copy());
     this.#out.clear();
     return this.#pieces;
   }
 }
 
-function rootOf({ changed }: OpenStatement, table: FollowedTable, kind: ChangeKind): void {
+function rootOf({ changed }: OpenStatement, table: TrackedTable, kind: ChangeKind): void {
   const known = changed.get(table);
   if (known === undefined || known === 'write') changed.set(table, kind);
 }
 
 /** Returns whether foreign keys relate the changes to other rows. Deleting a child row does not count. */
-function isNearForeignKey(changed: ReadonlyMap<FollowedTable, ChangeKind>): boolean {
+function isNearForeignKey(changed: ReadonlyMap<TrackedTable, ChangeKind>): boolean {
   for (const [table, kind] of changed)
     if (table.children.length > 0 || (kind !== 'delete' && table.info.foreignKeys.length > 0)) return true;
   return false;

@@ -15,15 +15,15 @@ import { statusVariablesOf } from './status-variables.ts';
 export type StatusVariables = Omit<QueryEvent, 'text' | 'database'>;
 
 /** utf8mb4_general_ci. */
-const KNOWN_TO_ALL = 45;
+const UTF8MB4_GENERAL_CI = 45;
 
 /** The variables that older event formats use for every session. */
-const EARLIER: StatusVariables = {
+const LEGACY_VARIABLES: StatusVariables = {
   threadId: 0,
   options: 0,
   // The default sql_mode: ONLY_FULL_GROUP_BY, STRICT_TRANS_TABLES, NO_ZERO_IN_DATE and so on.
   sqlMode: 1_168_113_696n,
-  collations: [KNOWN_TO_ALL, KNOWN_TO_ALL, KNOWN_TO_ALL],
+  collations: [UTF8MB4_GENERAL_CI, UTF8MB4_GENERAL_CI, UTF8MB4_GENERAL_CI],
   defaultCollation: 255,
 };
 
@@ -43,7 +43,7 @@ function frameOf(session: StatusVariables, branch?: XaNote): TransactionFrame {
   return { session, first: out.copy(), branch };
 }
 
-export const EARLIER_FRAME = frameOf(EARLIER);
+export const LEGACY_FRAME = frameOf(LEGACY_VARIABLES);
 
 function branchOf({ gtrid, bqual, formatId, isOnePhase }: XaNote): XaBranch {
   return { formatId, gtrid: Buffer.from(gtrid, 'latin1'), bqual: Buffer.from(bqual, 'latin1'), isOnePhase };

@@ -22,14 +22,14 @@ import {
   decodeBinlogSettings,
   decodeBinlogStart,
   decodeJob,
-  decodeSessionKind,
+  decodeSessionSettings,
   EXACT_FORMAT,
   hasZoneDependentRules,
   type LoggedForm,
   REPLICA_FORMAT,
   type SessionSettings,
   type SideLog,
-  sessionKindOfKey,
+  settingsIdOfKey,
   WRITES_FORMAT,
   type XaNote,
   ZONE_FORMAT,
@@ -42,13 +42,13 @@ import type { CommittedTransaction, KeyChange, TransactionItem } from '../merge/
 import { type DdlEvent, type DdlEventOptions, ddlEvent, noteOf, recordOf, type StatementRecord } from './ddl-event.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
-import { type DefinitionChange, definitionChange, FollowedSchema, type FollowedTable } from './followed-schema.ts';
+import { type DefinitionChange, definitionChange, TrackedSchema, type TrackedTable } from './followed-schema.ts';
 import type { LogEntry, Translation } from './log-entry.ts';
 import { type EntryBuilder, type RecoveryStep, recoveryEntries } from './recovered-objects.ts';
 import { type StatementSettings, type StoredChange, TransactionEvents } from './transaction-events.ts';
 import {
-  EARLIER_FRAME,
   endOfBranch,
+  LEGACY_FRAME,
   ownFrame,
   SessionFrames,
   type StatusVariables,
@@ -83,14 +83,14 @@ const ITEMS_PER_YIELD_CHECK = 256;
 type Note<Kind> = Extract<BinlogNote, { readonly kind: Kind }>;
 
 export class Translator {
-  readonly #parts: ReadingParts;
+  readonly #parts: TranslationContext;
   readonly #storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly #task: Task;
   #settings: BinlogSettings;
 
   constructor(options: TranslatorOptions) {
     const { databases, sessionKinds = [], settings, temporaryFiles, storage, task, form } = options;
-    const schema = new FollowedSchema(databases, form?.isForMariaDb);
+    const schema = new TrackedSchema(databases, form?.isForMariaDb);
     const sessions = new SessionFrames(sessionKinds, form?.isForMariaDb === true);
     this.#parts = { schema, sessions, out: new EventBuffer(), temporaryFiles, form };
     this.#settings = settings;
@@ -103,10 +103,10 @@ export class Translator {
    * caller closes it.
    */
   translate(transaction: CommittedTransaction): ValueOrPromise<Translation> {
-    return this.#read(new Reading(transaction, this.#parts, this.#settings));
+    return this.#read(new TranslationState(transaction, this.#parts, this.#settings));
   }
 
-  #read(reading: Reading): ValueOrPromise<Translation> {
+  #read(reading: TranslationState): ValueOrPromise<Translation> {
     for (;;) {
       const items = reading.transaction.next();
       if (items instanceof Promise) return items.then((arrived) => this.#resume(reading, arrived));
@@ -116,14 +116,14 @@ export class Translator {
     }
   }
 
-  async #resume(reading: Reading, items: readonly TransactionItem[]): Promise<Translation> {
+  async #resume(reading: TranslationState, items: readonly TransactionItem[]): Promise<Translation> {
     if (items.length === 0) return this.#finish(reading);
     await this.#take(reading, items, 0);
     return this.#read(reading);
   }
 
   /** Processes the items from `first` on. Returns a promise if it had to wait or yield. */
-  #take(reading: Reading, items: readonly TransactionItem[], first: number): Promise<void> | undefined {
+  #take(reading: TranslationState, items: readonly TransactionItem[], first: number): Promise<void> | undefined {
     for (let at = first; at < items.length; at += ITEMS_PER_YIELD_CHECK) {
       const next = at + ITEMS_PER_YIELD_CHECK;
       reading.take(items, at, Math.min(next, items.length));
@@ -134,7 +134,7 @@ export class Translator {
     return undefined;
   }
 
-  #finish(reading: Reading): ValueOrPromise<Translation> {
+  #finish(reading: TranslationState): ValueOrPromise<Translation> {
     const { definitions, settings, rotates, start } = reading;
     this.#settings = settings;
     if (definitions.length > 0) {
@@ -159,8 +159,8 @@ export class Translator {
   }
 }
 
-interface ReadingParts {
-  readonly schema: FollowedSchema;
+interface TranslationContext {
+  readonly schema: TrackedSchema;
   readonly sessions: SessionFrames;
   /** The buffer is reused for one transaction at a time. */
   readonly out: EventBuffer;
@@ -169,18 +169,18 @@ interface ReadingParts {
 }
 
 /** The state of one transaction while it is translated. */
-class Reading {
+class TranslationState {
   readonly transaction: CommittedTransaction;
   readonly definitions: DefinitionChange[] = [];
   readonly steps: RecoveryStep[] = [];
   settings: BinlogSettings;
   rotates = false;
   start: BinlogStart | undefined;
-  readonly #parts: ReadingParts;
+  readonly #parts: TranslationContext;
   readonly #format: number;
   #writes = new WriteSet();
   #events: TransactionEvents | undefined;
-  #about: Note<'transaction'> | undefined;
+  #transactionNote: Note<'transaction'> | undefined;
   /** The replicated transactions of a batch that have not begun yet, last first. */
   #following: BatchedTransaction[] = [];
   #session: StatusVariables | undefined;
@@ -190,7 +190,7 @@ class Reading {
   #cascadeEnd = -1;
   #timeZone: string | undefined;
   /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
-  #apart: { readonly statement: number; readonly events: TransactionEvents } | undefined;
+  #nonTransactional: { readonly statement: number; readonly events: TransactionEvents } | undefined;
   readonly #done: LogEntry[] = [];
   /** The entries of the batched transactions that have ended. */
   readonly #batched: LogEntry[] = [];
@@ -201,13 +201,13 @@ class Reading {
   hasOwnRows = false;
   /** A statement that is logged as text and has no DDL job, such as account management. */
   #statement: Note<'query'> | undefined;
-  #table: FollowedTable | undefined;
+  #table: TrackedTable | undefined;
   /** The prefix of the record keys of `#table`. */
   #prefix = '\uffff';
   /** A delete or insert that may be one half of an update that changed the row's key. */
-  #half: KeyChange | undefined;
+  #unpairedChange: KeyChange | undefined;
 
-  constructor(transaction: CommittedTransaction, parts: ReadingParts, settings: BinlogSettings) {
+  constructor(transaction: CommittedTransaction, parts: TranslationContext, settings: BinlogSettings) {
     this.transaction = transaction;
     this.#parts = parts;
     this.settings = settings;
@@ -216,18 +216,18 @@ class Reading {
   }
 
   /** Returns whether the event format matches MySQL 9.7 exactly, which older formats do not. */
-  #isExact(): boolean {
+  #matchesMysqlExactly(): boolean {
     return this.#format >= EXACT_FORMAT;
   }
 
   #origin(): Origin {
     const seconds = Math.floor(physicalMsOf(this.transaction.commitTs) / 1000);
-    return { seconds, serverId: this.#about?.serverId ?? this.settings.serverId };
+    return { seconds, serverId: this.#transactionNote?.serverId ?? this.settings.serverId };
   }
 
   /** True if the transaction is not logged (sql_log_bin = 0). */
   get isHidden(): boolean {
-    return this.#about?.isHidden === true;
+    return this.#transactionNote?.isHidden === true;
   }
 
   get events(): TransactionEvents {
@@ -240,7 +240,7 @@ class Reading {
     return new TransactionEvents(out, this.#parts.temporaryFiles, {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
-      isExact: this.#isExact(),
+      isExact: this.#matchesMysqlExactly(),
       knowsUniqueKeys: this.#format >= WRITES_FORMAT,
       hasRecordedCascades:
         this.#format >= CASCADE_FORMAT && (this.#branch === undefined || this.#branch.recordsCascades === true),
@@ -250,7 +250,7 @@ class Reading {
   }
 
   #frameOf(order: number, branch: XaNote | undefined): TransactionFrame {
-    if (!this.#isExact()) return EARLIER_FRAME;
+    if (!this.#matchesMysqlExactly()) return LEGACY_FRAME;
     const frame = this.#parts.sessions.of(sessionKindOf(order));
     if (this.#session === undefined && branch === undefined) return frame;
     return ownFrame(this.#session ?? frame.session, branch);
@@ -275,7 +275,7 @@ class Reading {
       this.#events = undefined;
       this.#timeZone = undefined;
       this.#writes = new WriteSet();
-      this.#about = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
+      this.#transactionNote = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
     }
   }
 
@@ -285,9 +285,9 @@ class Reading {
   }
 
   #takeNote(order: number, note: Exclude<BinlogNote, { readonly kind: 'image' }>): void {
-    this.#passHalf();
+    this.#flushUnpairedChange();
     if (note.kind === 'transaction') {
-      this.#about = note;
+      this.#transactionNote = note;
       this.#following = note.following?.toReversed() ?? [];
     }
     if (note.kind === 'begin') this.#session ??= this.#parts.sessions.partsOf(note.settings);
@@ -301,7 +301,7 @@ class Reading {
       this.events.set(order, this.#settingsOf(note));
     }
     if (note.kind !== 'query') return;
-    if (note.opensTransaction === true) this.#define(recordOf(note));
+    if (note.opensTransaction === true) this.#addCreateTable(recordOf(note));
     else if (/^(savepoint|release|rollback)\b/i.test(note.text)) {
       // The rows before the statement may belong to another stream.
       if (this.#events !== undefined || this.#parts.form?.part === undefined)
@@ -310,7 +310,7 @@ class Reading {
   }
 
   #sessionOf({ variables = {} }: Note<'query'>): StatusVariables | undefined {
-    return this.#isExact() ? this.#parts.sessions.partsOf(variables) : undefined;
+    return this.#matchesMysqlExactly() ? this.#parts.sessions.partsOf(variables) : undefined;
   }
 
   /** Handles the first row of another table, or a key that is not a row. */
@@ -320,7 +320,7 @@ class Reading {
     if (tableId !== undefined) {
       const known = this.#parts.schema.table(tableId);
       // The other half of an update may be in another partition of the same table.
-      if (known === undefined || known !== this.#table) this.#passHalf();
+      if (known === undefined || known !== this.#table) this.#flushUnpairedChange();
       const table = known ?? this.#filledTable(tableId);
       if (table === undefined) return;
       this.#table = table;
@@ -331,9 +331,9 @@ class Reading {
     if (key === binlogRotationKey && change.after !== undefined) this.rotates = true;
     if (key === binlogStartKey && change.after !== undefined) this.start = decodeBinlogStart(change.after);
     if (key === binlogSettingsKey && change.after !== undefined) this.settings = decodeBinlogSettings(change.after);
-    const kind = sessionKindOfKey(key);
+    const kind = settingsIdOfKey(key);
     if (kind !== undefined && change.after !== undefined)
-      this.#parts.sessions.add(kind, decodeSessionKind(change.after));
+      this.#parts.sessions.add(kind, decodeSessionSettings(change.after));
     const definition = definitionChange(change);
     if (definition !== undefined) this.definitions.push(definition);
   }
@@ -341,7 +341,7 @@ class Reading {
   /**
    * Returns a table that this transaction creates and fills. Its rows follow all of the transaction's schema records.
    */
-  #filledTable(id: number): FollowedTable | undefined {
+  #filledTable(id: number): TrackedTable | undefined {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
     });
@@ -354,31 +354,31 @@ class Reading {
   #takeRow(change: KeyChange): void {
     if (this.isHidden) return;
     const { before, after, order, key } = change;
-    const half = this.#half;
+    const half = this.#unpairedChange;
     if (before !== undefined && after !== undefined) {
-      if (half !== undefined) this.#passHalf();
+      if (half !== undefined) this.#flushUnpairedChange();
       if (Buffer.compare(before, after) !== 0) this.#change(order, key, before, key, after);
       return;
     }
     if (before === undefined && after === undefined) return;
     if (half === undefined) {
-      this.#half = change;
+      this.#unpairedChange = change;
       return;
     }
     if (half.order !== order || (half.before === undefined) === (before === undefined)) {
-      this.#passHalf();
-      this.#half = change;
+      this.#flushUnpairedChange();
+      this.#unpairedChange = change;
       return;
     }
-    this.#half = undefined;
+    this.#unpairedChange = undefined;
     const [gone, come] = before === undefined ? [half, change] : [change, half];
     this.#change(order, gone.key, gone.before, come.key, come.after);
   }
 
-  #passHalf(): void {
-    const half = this.#half;
+  #flushUnpairedChange(): void {
+    const half = this.#unpairedChange;
     if (half === undefined) return;
-    this.#half = undefined;
+    this.#unpairedChange = undefined;
     this.#change(half.order, half.key, half.before, half.key, half.after);
   }
 
@@ -389,15 +389,19 @@ class Reading {
     afterKey: Key,
     after: Uint8Array | undefined,
   ): void {
-    const table = this.#table as FollowedTable;
+    const table = this.#table as TrackedTable;
     if (!this.has(table)) {
       this.hasOtherRows = true;
       return;
     }
     const change = { beforeKey, before, afterKey, after, isCascaded: order <= this.#cascadeEnd };
-    if (this.#isExact() && !table.hasTransactions && (this.#branch === undefined || this.#format >= REPLICA_FORMAT)) {
+    if (
+      this.#matchesMysqlExactly() &&
+      !table.hasTransactions &&
+      (this.#branch === undefined || this.#format >= REPLICA_FORMAT)
+    ) {
       // A replica could not roll these rows back.
-      if (this.#branch?.isRolledBack !== true) this.#changeApart(order, table, change);
+      if (this.#branch?.isRolledBack !== true) this.#addNonTransactional(order, table, change);
       return;
     }
     this.#writes.add(table, beforeKey, afterKey);
@@ -413,30 +417,30 @@ class Reading {
     return { ...note, tables: tables.filter((table) => table.hasTransactions && this.has(table)) };
   }
 
-  #changeApart(order: number, table: FollowedTable, change: StoredChange): void {
+  #addNonTransactional(order: number, table: TrackedTable, change: StoredChange): void {
     const statement = statementOf(order);
-    if (this.#apart?.statement !== statement) {
-      this.#finishApart();
+    if (this.#nonTransactional?.statement !== statement) {
+      this.#finishNonTransactional();
       const events = this.#newEvents(new EventBuffer(), () => undefined);
       // A replica refuses a statement that maps tables with and without transactions (1785).
       const mapped = this.#format >= REPLICA_FORMAT ? { tables: undefined } : {};
       if (this.#settings !== undefined)
         events.set(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
       events.timeZone = this.#timeZone;
-      this.#apart = { statement, events };
+      this.#nonTransactional = { statement, events };
     }
-    this.#apart.events.change(order, table, change);
+    this.#nonTransactional.events.change(order, table, change);
   }
 
-  #finishApart(): void {
-    if (this.#apart === undefined) return;
-    const pieces = this.#apart.events.finish(this.transaction.commitTs);
+  #finishNonTransactional(): void {
+    if (this.#nonTransactional === undefined) return;
+    const pieces = this.#nonTransactional.events.finish(this.transaction.commitTs);
     this.#done.push({ ...this.#entry(pieces, false), writes: undefined });
-    this.#apart = undefined;
+    this.#nonTransactional = undefined;
   }
 
   /** Returns whether this binlog contains the rows of the table. */
-  has({ info }: FollowedTable): boolean {
+  has({ info }: TrackedTable): boolean {
     const part = this.#parts.form?.part;
     return part === undefined || identityOf(info) % part.count === part.index;
   }
@@ -452,8 +456,8 @@ class Reading {
   }
 
   #finishTransaction(): readonly LogEntry[] {
-    this.#passHalf();
-    this.#finishApart();
+    this.#flushUnpairedChange();
+    this.#finishNonTransactional();
     const entry = this.#last();
     const end = entry && this.#endOfBranch();
     const entries = [...this.#done, entry].filter((each) => each !== undefined);
@@ -468,7 +472,7 @@ class Reading {
     const { job } = this;
     if (this.#loggedForm(job) !== undefined && !this.#hasLoggedJob) this.beginFilling();
     if (job !== undefined && !this.#hasLoggedJob) {
-      this.#about ??= noteOf(job);
+      this.#transactionNote ??= noteOf(job);
       // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
       const usesClock = this.#format >= ZONE_FORMAT && job.logged !== undefined;
       const formed = this.#changeEvent(job, { usesClock });
@@ -478,10 +482,10 @@ class Reading {
     const events = this.#events;
     if (!this.isHidden && statement !== undefined && (events === undefined || events.isEmpty)) {
       const record = recordOf(statement);
-      const event = this.#formed(this.#ddlEvent(record, { hasChanged: false }).event);
+      const event = this.#adaptForMariaDb(this.#ddlEvent(record, { hasChanged: false }).event);
       if (event !== undefined) return this.#statementEntry(event, record);
     }
-    if (this.#about?.gtid !== undefined && !this.isHidden && this.#done.length === 0) this.events.begin(0);
+    if (this.#transactionNote?.gtid !== undefined && !this.isHidden && this.#done.length === 0) this.events.begin(0);
     if (this.#events === undefined || this.#events.isEmpty) return undefined;
     return this.#entry(this.#events.finish(commitTs), this.#hasLoggedJob);
   }
@@ -495,11 +499,11 @@ class Reading {
   #changeEvent(record: StatementRecord, options: Partial<DdlEventOptions>): QueryEvent | undefined {
     const { event, renaming } = this.#ddlEvent(record, options);
     if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
-    return this.#formed(event);
+    return this.#adaptForMariaDb(event);
   }
 
   /** Adapts an event for MariaDB if necessary. Returns undefined if it must be omitted. */
-  #formed(event: QueryEvent | undefined): QueryEvent | undefined {
+  #adaptForMariaDb(event: QueryEvent | undefined): QueryEvent | undefined {
     if (event === undefined || this.#parts.form?.isForMariaDb !== true) return event;
     return isOmittedForMariaDb(event) ? undefined : mariaDbQuery(event);
   }
@@ -507,7 +511,7 @@ class Reading {
   /** Returns the separate transaction that commits or rolls back a prepared XA transaction. */
   #endOfBranch(): LogEntry | undefined {
     const branch = this.#branch;
-    if (!this.#isExact() || branch === undefined || branch.isOnePhase) return undefined;
+    if (!this.#matchesMysqlExactly() || branch === undefined || branch.isOnePhase) return undefined;
     const event = endOfBranch(branch, this.#parts.sessions.partsOf(branch.settings), this.transaction.commitTs);
     return { ...this.#statementEntry(event), gtid: gtidOf(branch.endedAs) };
   }
@@ -516,7 +520,7 @@ class Reading {
   beginFilling(): boolean {
     const { job } = this;
     if (job === undefined) return true;
-    this.#about ??= noteOf(job);
+    this.#transactionNote ??= noteOf(job);
     if (this.isHidden) return false;
     if (this.#hasLoggedJob) return true;
     const logged = this.#loggedForm(job);
@@ -532,7 +536,7 @@ class Reading {
       this.#timeZone = String(job.session['time_zone']);
       this.events.timeZone = this.#timeZone;
     }
-    if (logged === undefined) this.#define(job);
+    if (logged === undefined) this.#addCreateTable(job);
     else this.#addStatements(job, logged);
     this.#hasLoggedJob = true;
     return true;
@@ -545,7 +549,7 @@ class Reading {
   }
 
   /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
-  refilledTable(): FollowedTable | undefined {
+  refilledTable(): TrackedTable | undefined {
     const { job } = this;
     if (job === undefined || this.#loggedForm(job)?.hasRows !== true) return undefined;
     const id = this.#parts.schema.tableNamed(job.database, job.table)?.id;
@@ -580,7 +584,7 @@ class Reading {
       statement: ({ text, database, table = '', variables, connectionId }) => {
         const session = { ...variables, database, timestamp: physicalMsOf(commitTs) / 1000 };
         const record = { query: text, session, connectionId, database, table };
-        const event = this.#formed(this.#ddlEvent(record).event);
+        const event = this.#adaptForMariaDb(this.#ddlEvent(record).event);
         return event && this.#statementEntry(event, record);
       },
       table: (id) => {
@@ -593,10 +597,10 @@ class Reading {
   }
 
   /** Adds the CREATE TABLE … START TRANSACTION statement. */
-  #define(job: StatementRecord): void {
+  #addCreateTable(job: StatementRecord): void {
     const { time_zone: _, ...settings } = job.session;
     this.#session = this.#parts.sessions.partsOf(settings);
-    const event = this.#formed(this.#ddlEvent(job, { hasRows: true }).event);
+    const event = this.#adaptForMariaDb(this.#ddlEvent(job, { hasRows: true }).event);
     // MySQL includes this variable in BEGIN too.
     if (event?.timestampsAreNullable === true) this.#session = { ...this.#session, timestampsAreNullable: true };
     if (event !== undefined) this.events.definition(event);
@@ -628,7 +632,7 @@ class Reading {
       startTs,
       commitTs,
       mayHoldStatements,
-      gtid: gtidOf(this.#about?.gtid),
+      gtid: gtidOf(this.#transactionNote?.gtid),
       serverId: this.#origin().serverId,
       writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writes.names,
       byteLength: pieces.byteLength,

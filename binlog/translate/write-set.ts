@@ -6,10 +6,10 @@
 
 import type { Key } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
-import type { FollowedTable } from './followed-schema.ts';
+import type { TrackedTable } from './followed-schema.ts';
 
 /** A transaction with more entries is not applied in parallel with any other. */
-const MAX_NAMES = 256;
+const MAX_WRITE_SET_SIZE = 256;
 
 export class WriteSet {
   #names: Set<string> | undefined = new Set();
@@ -19,7 +19,7 @@ export class WriteSet {
     return this.#names;
   }
 
-  add(table: FollowedTable, before: Key, after: Key): void {
+  add(table: TrackedTable, before: Key, after: Key): void {
     const names = this.#names;
     if (names === undefined) return;
     const { tables } = table;
@@ -27,7 +27,7 @@ export class WriteSet {
       names.add(before);
       if (after !== before) names.add(after);
     } else for (const name of tables) names.add(name);
-    if (names.size > MAX_NAMES) this.#names = undefined;
+    if (names.size > MAX_WRITE_SET_SIZE) this.#names = undefined;
   }
 }
 

@@ -7,15 +7,15 @@ import { generatesIds } from '../../engine/index.ts';
 import type { BinlogNote } from '../../sql/index.ts';
 import type { ChangeKind, WrittenSet } from '../format/rows-event.ts';
 import { isReplicated } from '../format/table-format.ts';
-import type { FollowedTable } from './followed-schema.ts';
+import type { TrackedTable } from './followed-schema.ts';
 
-/** The column ids by table id, as in `StatementNote.given`. */
+/** The column ids by table id, as in `StatementMetadata.given`. */
 export type GivenColumns = NonNullable<Extract<BinlogNote, { readonly kind: 'statement' }>['given']>;
 
 export class WrittenColumns {
   readonly #given: GivenColumns;
   readonly #inserts: boolean;
-  readonly #known = new Map<FollowedTable, Map<ChangeKind, ReadonlySet<number>>>();
+  readonly #known = new Map<TrackedTable, Map<ChangeKind, ReadonlySet<number>>>();
 
   constructor(given: GivenColumns, inserts: boolean) {
     this.#given = given;
@@ -26,7 +26,7 @@ export class WrittenColumns {
    * Returns the positions of the written columns in the table's events. A foreign key action counts as writing all
    * columns.
    */
-  of(table: FollowedTable, kind: ChangeKind): WrittenSet {
+  of(table: TrackedTable, kind: ChangeKind): WrittenSet {
     const ids = this.#given[table.info.id];
     if (ids === undefined || ids === 'all' || (this.#inserts && kind === 'update')) return 'all';
     const byKind = this.#known.get(table) ?? new Map<ChangeKind, ReadonlySet<number>>();
@@ -40,7 +40,7 @@ export class WrittenColumns {
   }
 }
 
-function columnsOf({ info, format }: FollowedTable, kind: ChangeKind, ids: readonly number[]): ReadonlySet<number> {
+function columnsOf({ info, format }: TrackedTable, kind: ChangeKind, ids: readonly number[]): ReadonlySet<number> {
   const written = new Set(kind === 'update' ? format.alwaysWritten : []);
   for (const [i, column] of info.columns.filter(isReplicated).entries()) {
     const { id, generated, onUpdateNow, default: given } = column;

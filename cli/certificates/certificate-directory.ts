@@ -9,7 +9,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { ConfigError } from '../../base/index.ts';
 import { type CertificateRequest, makeCertificate } from '../../sql/index.ts';
-import { belongTogether } from '../tls-files.ts';
+import { keyMatchesCertificate } from '../tls-files.ts';
 
 export const AUTHORITY = 'ca';
 const DEFAULT_DAYS = { ca: 3650, node: 365, client: 365 } as const;
@@ -41,7 +41,7 @@ function readPair(directory: string, name: string, remedy: string): Pair {
   const missing = [paths.certificate, paths.key].find((path) => !existsSync(path));
   if (missing !== undefined) throw new ConfigError(`${missing} does not exist; ${remedy}`);
   const pair = { certificate: readFileSync(paths.certificate, 'utf8'), key: readFileSync(paths.key, 'utf8') };
-  if (belongTogether(pair.key, pair.certificate)) return pair;
+  if (keyMatchesCertificate(pair.key, pair.certificate)) return pair;
   throw new ConfigError(`${paths.certificate} and ${paths.key} are damaged or do not match`);
 }
 

@@ -1,19 +1,19 @@
 /** Defines the subcommands of `shoal ctl`. Each one is a single request to PD, which `pd-request.ts` sends. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { type AdminOperator, type AdminQuestion, REGION_FAULTS } from '../../pd/index.ts';
+import { type AdminOperator, type AdminRequest, REGION_FAULTS } from '../../pd/index.ts';
 import { addRuleCommands } from './rules.ts';
 
 /** A request to PD. `members` is separate because any PD member can serve it, not only the leader, and `check` because the stores do. */
-export type CtlQuestion =
-  | AdminQuestion
+export type CtlRequest =
+  | AdminRequest
   | { readonly kind: 'members' }
   /** An empty `storeIds` selects the unreachable stores that block a region. */
   | { readonly kind: 'guided-recovery'; readonly storeIds: readonly number[]; readonly isAgreed: boolean }
   | { readonly kind: 'remove-node'; readonly address: string }
   | { readonly kind: 'check'; readonly regionId: number | undefined };
 
-type Ask = (question: CtlQuestion) => Promise<void>;
+type SendRequest = (question: CtlRequest) => Promise<void>;
 
 const DEFAULT_LIMIT = 1000;
 
@@ -38,7 +38,7 @@ function argumentText(name: string): string {
   return `<${name.replace(/Id$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}>`;
 }
 
-export function addCtlCommands(ctl: Command, ask: Ask): void {
+export function addCtlCommands(ctl: Command, ask: SendRequest): void {
   ctl
     .command('health')
     .description('list the problems of the cluster with their remedies; exits with 1 if there are any')
@@ -85,7 +85,7 @@ export function addCtlCommands(ctl: Command, ask: Ask): void {
   why.command('store <id>').action((text: string) => ask({ kind: 'why-store', storeId: id(text) }));
 }
 
-function addStoreCommands(ctl: Command, ask: Ask): void {
+function addStoreCommands(ctl: Command, ask: SendRequest): void {
   ctl
     .command('stores')
     .description('list the stores and their states')
@@ -101,7 +101,7 @@ function addStoreCommands(ctl: Command, ask: Ask): void {
     .action((text: string) => ask({ kind: 'keep-store', storeId: id(text) }));
 }
 
-function addColumnarCommands(ctl: Command, ask: Ask): void {
+function addColumnarCommands(ctl: Command, ask: SendRequest): void {
   ctl
     .command('columnar-nodes')
     .description('list the columnar nodes in shard order')
@@ -121,7 +121,7 @@ interface RegionFlags {
   readonly limit: number;
 }
 
-function addRegionCommands(ctl: Command, ask: Ask): void {
+function addRegionCommands(ctl: Command, ask: SendRequest): void {
   ctl
     .command('regions')
     .description('list the regions in key order')
@@ -142,7 +142,7 @@ function addRegionCommands(ctl: Command, ask: Ask): void {
     .action((text?: string) => ask({ kind: 'check', regionId: text === undefined ? undefined : id(text) }));
 }
 
-function addHotCommands(ctl: Command, ask: Ask): void {
+function addHotCommands(ctl: Command, ask: SendRequest): void {
   const hot = ctl.command('hot').description('show hot regions and the load on each store');
   hot
     .command('read')
@@ -158,7 +158,7 @@ function addHotCommands(ctl: Command, ask: Ask): void {
     .action(() => ask({ kind: 'hot-stores' }));
 }
 
-function addSchedulingCommands(ctl: Command, ask: Ask): void {
+function addSchedulingCommands(ctl: Command, ask: SendRequest): void {
   ctl
     .command('operators')
     .description('list the running operators (scheduling actions on regions)')

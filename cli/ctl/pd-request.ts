@@ -12,7 +12,7 @@ import { pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { tableText } from '../shell/table-text.ts';
 import { checkReplicas } from './check-replicas.ts';
-import type { CtlQuestion } from './commands.ts';
+import type { CtlRequest } from './commands.ts';
 import { clusterHealth, healthText } from './health.ts';
 import { removeNode } from './nodes.ts';
 import { recover } from './recover.ts';
@@ -21,13 +21,13 @@ import { ruleRows } from './rules.ts';
 const CONNECT_LIMIT_MS = 5000;
 const DIAGNOSIS_LIMIT_MS = 1000;
 
-interface Place {
+interface PdConnectOptions {
   readonly endpoints: readonly string[];
   readonly security: RpcSecurity | undefined;
 }
 
 /** Rejects with ConfigError if PD is unreachable, or with PdError. */
-export async function askPd(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
+export async function askPd(config: Config, question: CtlRequest, isJson: boolean): Promise<void> {
   const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv, config) };
   if (question.kind === 'health') return printHealth(place, isJson);
   if (question.kind === 'guided-recovery') return withPd(place, (pd) => recover(pd, { ...question, isJson }));
@@ -37,7 +37,7 @@ export async function askPd(config: Config, question: CtlQuestion, isJson: boole
 }
 
 /** Ends the process, because requests to a cluster that is down would keep retrying. */
-async function printHealth(place: Place, isJson: boolean): Promise<never> {
+async function printHealth(place: PdConnectOptions, isJson: boolean): Promise<never> {
   const health = await withPd(place, (pd) => clusterHealth(pd, place)).catch((error: unknown): Health => {
     if (!(error instanceof ConfigError)) throw error;
     return healthOf([problem('pd-unavailable', `PD is unavailable: ${error.message}`)]);
@@ -48,7 +48,10 @@ async function printHealth(place: Place, isJson: boolean): Promise<never> {
   process.exit(health.state === 'healthy' ? 0 : 1);
 }
 
-function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' | 'guided-recovery' }>): Promise<unknown> {
+function ask(
+  place: PdConnectOptions,
+  question: Exclude<CtlRequest, { kind: 'members' | 'guided-recovery' }>,
+): Promise<unknown> {
   return withPd(place, async (pd) => {
     if (question.kind === 'check') {
       const regions = await checkReplicas({ ...realEnv, pd, security: place.security }, question.regionId);
@@ -72,7 +75,7 @@ function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' | 'g
 
 async function withStorage(
   pd: GrpcPdClient,
-  { security, isTikv }: Place & { readonly isTikv: boolean },
+  { security, isTikv }: PdConnectOptions & { readonly isTikv: boolean },
   use: (storage: Storage) => Promise<unknown>,
 ): Promise<unknown> {
   const { clock, timers, random } = realEnv;
@@ -86,7 +89,7 @@ async function withStorage(
   }
 }
 
-async function withPd<T>({ endpoints, security }: Place, use: (pd: GrpcPdClient) => Promise<T>): Promise<T> {
+async function withPd<T>({ endpoints, security }: PdConnectOptions, use: (pd: GrpcPdClient) => Promise<T>): Promise<T> {
   const { clock, timers } = realEnv;
   const logger = createLogger({ level: 'silent' });
   const connecting = GrpcPdClient.connect({ endpoints, clock, timers, security, logger });
@@ -104,7 +107,10 @@ async function withPd<T>({ endpoints, security }: Place, use: (pd: GrpcPdClient)
 }
 
 /** Returns the member list from the first PD endpoint that responds. */
-async function members({ endpoints, security }: Place, timeoutMs = CONNECT_LIMIT_MS): Promise<readonly object[]> {
+async function members(
+  { endpoints, security }: PdConnectOptions,
+  timeoutMs = CONNECT_LIMIT_MS,
+): Promise<readonly object[]> {
   const failures: string[] = [];
   for (const address of endpoints) {
     try {

@@ -5,7 +5,7 @@
 
 import { createInterface } from 'node:readline/promises';
 import { ConfigError, pause, realEnv, recoverWith } from '../../base/index.ts';
-import { type Loss, type LossAnswer, type PdAdmin, PdError, type RecoveryRecord } from '../../pd/index.ts';
+import { type DataLossReport, type Loss, type PdAdmin, PdError, type RecoveryRecord } from '../../pd/index.ts';
 import { tableText } from '../shell/table-text.ts';
 
 export interface RecoverOptions {
@@ -48,7 +48,7 @@ export async function recover(pd: PdAdmin, { storeIds, isAgreed, isJson }: Recov
   if (record.problem !== null) process.exitCode = 1;
 }
 
-async function survey(pd: PdAdmin, storeIds: readonly number[], say: (text: string) => void): Promise<LossAnswer> {
+async function survey(pd: PdAdmin, storeIds: readonly number[], say: (text: string) => void): Promise<DataLossReport> {
   const { clock, timers } = realEnv;
   const endMs = clock.monotonicMs() + SURVEY_LIMIT_MS;
   for (let attempt = 0; ; attempt++) {
@@ -96,7 +96,7 @@ async function watch(pd: PdAdmin, say: (text: string) => void): Promise<Recovery
 
 /* ------------------------------------------------------------------ text output */
 
-function textOf({ lostStores, regionCount, regions }: LossAnswer): string {
+function textOf({ lostStores, regionCount, regions }: DataLossReport): string {
   const stores = lostStores.map(({ storeId, address }) => `${storeId} (${address})`).join(', ');
   const rows = regions
     .slice(0, SHOWN_REGIONS)

@@ -11,8 +11,8 @@ import {
   NOT_UTF8,
   partitionPoint,
 } from '../../base/index.ts';
-import type { RuleChangeQuestion, RuleGroupJson, RuleJson } from '../../pd/index.ts';
-import type { CtlQuestion } from './commands.ts';
+import type { RuleChangeRequest, RuleGroupJson, RuleJson } from '../../pd/index.ts';
+import type { CtlRequest } from './commands.ts';
 
 /** The keys of groups, rules and label constraints. */
 const KEYS = [
@@ -20,7 +20,7 @@ const KEYS = [
   ...['count', 'label_constraints', 'location_labels', 'isolation_level', 'key', 'op', 'values'],
 ];
 
-export function addRuleCommands(ctl: Command, ask: (question: CtlQuestion) => Promise<void>): void {
+export function addRuleCommands(ctl: Command, ask: (question: CtlRequest) => Promise<void>): void {
   const rules = ctl.command('rules').description('show or change the placement rules');
   rules.action(() => ask({ kind: 'rules', prefix: '' }));
   rules
@@ -69,7 +69,7 @@ function errorOffset(text: string): number {
 }
 
 /** Rejects with ConfigError if the file is not JSON. PD validates the rules themselves. */
-async function changeIn(path: string): Promise<RuleChangeQuestion> {
+async function changeIn(path: string): Promise<RuleChangeRequest> {
   let value: unknown;
   try {
     value = parseJson(decodeTextFile(await readFile(path)));

@@ -13,9 +13,9 @@ import {
   type ReplicatedPd,
   removeMember,
 } from '../../pd/rpc/index.ts';
-import { announceBinlog, type BinlogPlace, openBinlogPart } from '../roles/binlog.ts';
+import { announceBinlog, type BinlogRoleOptions, openBinlogPart } from '../roles/binlog.ts';
 import { removeBinlogNode } from '../roles/binlog-members.ts';
-import { openPdPart, type PdPart, type PdPlace, untilLeadingAlone } from '../roles/pd.ts';
+import { openPdPart, type PdPart, type PdRoleOptions, untilLeadingAlone } from '../roles/pd.ts';
 import type { RoleServer } from '../roles/role-server.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { writeRecord } from './node-directory.ts';
@@ -30,7 +30,7 @@ const SERVICES = [
   binlogpb.BinaryLogDefinition,
 ] as const;
 
-export interface MembershipPlace extends BinlogPlace {
+export interface MembershipOptions extends BinlogRoleOptions {
   readonly storeId: StoreId;
   /** The node's address in its previous run. */
   readonly formerAddress: string | undefined;
@@ -42,12 +42,12 @@ export class Membership {
   readonly #server: RoleServer;
   readonly #directory: string;
   readonly #self: Pick<Member, 'name' | 'address'>;
-  readonly #ofPd = new Opened();
-  readonly #ofBinlog = new Opened();
+  readonly #pdResources = new Opened();
+  readonly #binlogResources = new Opened();
   #pd: PdPart | undefined;
   #binlog: StatusSource | undefined;
   #metrics: Metrics | undefined;
-  #rounds: PeriodicTask | undefined;
+  #reconcileTask: PeriodicTask | undefined;
   /** The leader's latest list of members. */
   #group: pdpb.GetMembersResponse | undefined;
   /** The addresses under which a binlog node of this node may still be registered although it does not run. */
@@ -94,30 +94,30 @@ export class Membership {
   }
 
   /** Resolves after the first round. Rejects if the binlog of an existing member cannot be opened. */
-  async start(place: MembershipPlace): Promise<void> {
+  async start(place: MembershipOptions): Promise<void> {
     const { timers, logger } = this.#server.links;
     this.#staleAddresses.add(this.#self.address).add(place.formerAddress ?? this.#self.address);
     await this.#openBinlog(place);
-    this.#rounds = new PeriodicTask({
+    this.#reconcileTask = new PeriodicTask({
       timers,
       intervalMs: INTERVAL_MS,
       round: () => this.#reconcile(place),
       failed: (error) => logger.warn({ err: error }, "failed to update this node's PD membership; will retry"),
     });
-    this.#rounds.startNow();
-    await this.#rounds.untilIdle();
+    this.#reconcileTask.startNow();
+    await this.#reconcileTask.untilIdle();
   }
 
   /** Stops everything that needs the cluster to close. */
   async stop(): Promise<void> {
-    this.#rounds?.close();
-    await this.#rounds?.untilIdle();
-    await this.#ofBinlog.close();
+    this.#reconcileTask?.close();
+    await this.#reconcileTask?.untilIdle();
+    await this.#binlogResources.close();
   }
 
   close(): Promise<void> {
-    this.#rounds?.close();
-    return this.#ofPd.close();
+    this.#reconcileTask?.close();
+    return this.#pdResources.close();
   }
 
   /** A node without a member still names the members, so that its address works in `--join` and `--pd`. */
@@ -134,7 +134,7 @@ export class Membership {
     });
   }
 
-  async #reconcile(place: MembershipPlace): Promise<void> {
+  async #reconcile(place: MembershipOptions): Promise<void> {
     const { pd, storage, storeId, directory } = place;
     const { address } = this.#self;
     this.#group = await pd.members();
@@ -168,9 +168,9 @@ export class Membership {
     this.#server.links.logger.warn("this node's PD member was removed; stopping it and the binlog node");
     this.#reserveServices();
     this.#staleAddresses.add(this.#self.address);
-    await this.#ofBinlog.close();
+    await this.#binlogResources.close();
     this.#binlog = undefined;
-    await this.#ofPd.close();
+    await this.#pdResources.close();
     this.#pd = undefined;
     await this.#discardMember();
   }
@@ -185,32 +185,32 @@ export class Membership {
     await disk.remove(discarded);
   }
 
-  async #openPd(beginning: PdPlace['beginning']): Promise<ReplicatedPd> {
+  async #openPd(beginning: PdRoleOptions['beginning']): Promise<ReplicatedPd> {
     const { name, address } = this.#self;
     try {
       const place = { name, directory: this.#directory, beginning, isOnNode: true };
-      this.#pd = await openPdPart(this.#server, place, this.#ofPd);
+      this.#pd = await openPdPart(this.#server, place, this.#pdResources);
     } catch (error) {
-      await this.#ofPd.close();
+      await this.#pdResources.close();
       throw error;
     }
     this.#pd.member.reachableAt(address);
-    this.#export(this.#pd.source, this.#ofPd);
+    this.#export(this.#pd.source, this.#pdResources);
     return this.#pd.member;
   }
 
-  async #openBinlog(place: BinlogPlace): Promise<void> {
+  async #openBinlog(place: BinlogRoleOptions): Promise<void> {
     const server = this.#server;
     if (this.#pd === undefined || this.#binlog !== undefined || server.process.config.binlog.mode === 'off') return;
     try {
-      const node = await openBinlogPart(server, place, this.#ofBinlog);
-      this.#binlog = await announceBinlog(server, node, place, this.#ofBinlog);
+      const node = await openBinlogPart(server, place, this.#binlogResources);
+      this.#binlog = await announceBinlog(server, node, place, this.#binlogResources);
     } catch (error) {
       server.grpc.reserve(binlogpb.BinaryLogDefinition);
-      await this.#ofBinlog.close();
+      await this.#binlogResources.close();
       throw error;
     }
-    this.#export(this.#binlog, this.#ofBinlog);
+    this.#export(this.#binlog, this.#binlogResources);
   }
 
   #export({ metrics }: StatusSource, opened: Opened): void {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { ConfigError, type Env, type Logger, Opened, recoverWith, within } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
-  claimDirectory,
+  lockStoreDirectory,
   refuseForeignDirectory,
   retryUntilPdResponds,
   takeReplacement,
@@ -16,7 +16,7 @@ import type { Config } from '../config.ts';
 import { holdHistory } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
-import { openStorePart, type StorePart, type StorePlace } from '../roles/store.ts';
+import { openStorePart, type StorePart, type StoreRoleOptions } from '../roles/store.ts';
 import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { storesIn } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
@@ -78,11 +78,11 @@ function nodeConfig(config: Config, log: Logger): Config {
 }
 
 /** Locks and verifies the directory, before PD's files in it are changed. */
-async function claim(
+async function lockAndVerifyDirectory(
   env: Env,
   directory: string,
   opened: Opened,
-): Promise<DirectoryState & Required<Pick<StorePlace, 'claimed'>>> {
+): Promise<DirectoryState & Required<Pick<StoreRoleOptions, 'claimed'>>> {
   const { disk } = env;
   await refuseForeignDirectory(disk, directory);
   if ((await storesIn(directory)) > 1)
@@ -90,7 +90,7 @@ async function claim(
       `${directory} holds several stores, but a node has one: move the data with \`shoal backup\` and \`shoal restore\``,
     );
   await takeReplacement(disk, directory, join(directory, 'pd'));
-  const claimed = opened.add(await claimDirectory(env, { directory }), (it) => it.release());
+  const claimed = opened.add(await lockStoreDirectory(env, { directory }), (it) => it.release());
   const storeClusterId = claimed.identity && BigInt(claimed.identity.clusterId);
   return { claimed, storeClusterId, record: await readRecord(disk, directory), pd: await pdStateIn(disk, directory) };
 }
@@ -157,7 +157,7 @@ export async function openNode(parts: ProcessParts, opened: Opened): Promise<Run
     const settings = { ...config.server, ...config.node, gatewayHost: gatewayHost(config) };
     const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
     const { reachedAt, security, tlsStatus } = server;
-    const { claimed, ...state } = await claim(env, directory, opened);
+    const { claimed, ...state } = await lockAndVerifyDirectory(env, directory, opened);
     for (const service of STORE_SERVICES) server.grpc.reserve(service);
     const membership = opened.add(new Membership(server));
     const discovery = new Discovery(server, Buffer.from(env.random.bytes(16)).toString('hex'));

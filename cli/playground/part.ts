@@ -9,13 +9,13 @@ import type { Readable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { readableLine, reportIfBug } from '../../base/index.ts';
 import type { PlannedProcess } from './layout.ts';
-import { isTikvChatter, spawnTikvNode, untilTikvServes } from './tikv/launch.ts';
+import { isTikvLogNoise, spawnTikvNode, untilTikvServes } from './tikv/launch.ts';
 
 /** TiKV's shutdown waits for PD without a limit. It loses nothing when it is killed. */
 const TIKV_SHUTDOWN_MS = 15_000;
 
 /** How a process exited, such as `signal SIGKILL` or `exit code 1`. */
-export type Ending = string;
+export type ExitReason = string;
 
 /** The flags that are passed on to every child process. */
 export interface ChildFlags {
@@ -50,22 +50,23 @@ function spawnShoal(words: readonly string[], { config, logLevel }: ChildFlags):
   return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
 }
 
-export class Part {
+export class RoleProcess {
   readonly plan: PlannedProcess;
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
-  #isAskedToEnd = false;
+  #isStopRequested = false;
 
   /** `onEnd` is called once if the process exits unexpectedly. */
-  constructor(plan: PlannedProcess, flags: ChildFlags, onEnd: (part: Part, ending: Ending) => void) {
+  constructor(plan: PlannedProcess, flags: ChildFlags, onEnd: (part: RoleProcess, ending: ExitReason) => void) {
     this.plan = plan;
     this.#child = plan.tikv === undefined ? spawnShoal(plan.words, flags) : spawnTikvNode(plan.tikv);
     this.#child.stdin?.on('error', () => undefined);
     this.#ended = once(this.#child, 'close').then(([code, signal]) => {
-      if (!this.#isAskedToEnd) onEnd(this, signal === null ? `exit code ${String(code)}` : `signal ${String(signal)}`);
+      if (!this.#isStopRequested)
+        onEnd(this, signal === null ? `exit code ${String(code)}` : `signal ${String(signal)}`);
     });
     lines(this.#child.stderr).on('line', (line) => {
-      if (!isTikvChatter(line)) process.stderr.write(`[${plan.name}] ${logText(line)}\n`);
+      if (!isTikvLogNoise(line)) process.stderr.write(`[${plan.name}] ${logText(line)}\n`);
     });
   }
 
@@ -87,7 +88,7 @@ export class Part {
 
   /** Shuts the process down gracefully and waits for it to exit. */
   async end(): Promise<void> {
-    this.#isAskedToEnd = true;
+    this.#isStopRequested = true;
     this.#child.kill('SIGTERM');
     const child = this.#child;
     const late = this.plan.tikv && setTimeout(() => child.kill('SIGKILL'), TIKV_SHUTDOWN_MS);

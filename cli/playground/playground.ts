@@ -21,7 +21,7 @@ import {
   ROLES,
   type RoleCounts,
 } from './layout.ts';
-import type { ChildFlags, Part } from './part.ts';
+import type { ChildFlags, RoleProcess } from './part.ts';
 import { ProcessGroup } from './process-group.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
 import { type NodePlace, planTikv, REPLICAS } from './tikv/nodes.ts';
@@ -52,7 +52,14 @@ const DEFAULT_COUNTS: Readonly<Record<PlaygroundRole, number>> = {
   sql: 2,
   binlog: 1,
 };
-const LEAST: Readonly<Record<PlaygroundRole, number>> = { node: 1, pd: 1, store: 1, columnar: 0, sql: 0, binlog: 0 };
+const MIN_COUNTS: Readonly<Record<PlaygroundRole, number>> = {
+  node: 1,
+  pd: 1,
+  store: 1,
+  columnar: 0,
+  sql: 0,
+  binlog: 0,
+};
 /** The maximum number of binlog nodes when there are columnar nodes, which share their port range. */
 const MAX_BINLOG_WITH_COLUMNAR = 5;
 const MAX_PORT = 65_535;
@@ -73,8 +80,8 @@ function countOf(role: PlaygroundRole, given: number | undefined, directory: str
   const holdsData = role === 'store' || role === 'pd' || role === 'node';
   const flag = role === 'node' ? '--nodes' : `--${role}`;
   const count = given ?? (holdsData && former > 0 ? former : DEFAULT_COUNTS[role]);
-  if (count < LEAST[role] || count > PORT_RANGES[role].most) {
-    throw new ConfigError(`${flag} ${count}: the count must be from ${LEAST[role]} to ${PORT_RANGES[role].most}`);
+  if (count < MIN_COUNTS[role] || count > PORT_RANGES[role].most) {
+    throw new ConfigError(`${flag} ${count}: the count must be from ${MIN_COUNTS[role]} to ${PORT_RANGES[role].most}`);
   }
   if (holdsData && count < former) {
     throw new ConfigError(
@@ -164,7 +171,7 @@ function say(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
-function announce(parts: readonly Part[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
+function announce(parts: readonly RoleProcess[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
   if (json === true) {
     const lines = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
@@ -193,7 +200,7 @@ export class Playground {
   readonly #group: ProcessGroup;
   #isReady = false;
   readonly #stopping = new AbortController();
-  readonly #nothingLeft: Promise<string>;
+  readonly #allExited: Promise<string>;
   /** Resolves when a process exits during the startup. The others might wait for it forever. */
   readonly #failure: Promise<false>;
   #failed: () => void = () => undefined;
@@ -205,7 +212,7 @@ export class Playground {
     this.#failure = new Promise((resolve) => {
       this.#failed = () => resolve(false);
     });
-    this.#nothingLeft = new Promise((resolve) => {
+    this.#allExited = new Promise((resolve) => {
       this.#allEnded = resolve;
     });
   }
@@ -224,7 +231,7 @@ export class Playground {
     if (outcome === true) {
       this.#isReady = true;
       announce(this.#group.parts, this.#flags);
-      await Promise.race([stopped, this.#nothingLeft]);
+      await Promise.race([stopped, this.#allExited]);
     }
     this.#stopping.abort();
     await this.#group.end();

@@ -4,39 +4,39 @@
  */
 
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';
-import { type ChildFlags, Part } from './part.ts';
+import { type ChildFlags, RoleProcess } from './part.ts';
 
 /** Clients are stopped before the processes that serve them. */
-const ENDING_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd', 'node'];
+const SHUTDOWN_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd', 'node'];
 
 export class ProcessGroup {
   readonly #flags: ChildFlags;
-  readonly #onEnd: (part: Part, ending: string) => void;
-  readonly #parts = new Set<Part>();
+  readonly #onEnd: (part: RoleProcess, ending: string) => void;
+  readonly #processes = new Set<RoleProcess>();
 
   /** `onEnd` is called when a process exits unexpectedly. */
   constructor(flags: ChildFlags, onEnd: (plan: PlannedProcess, ending: string) => void) {
     this.#flags = flags;
     this.#onEnd = (part, ending) => {
-      this.#parts.delete(part);
+      this.#processes.delete(part);
       onEnd(part.plan, ending);
     };
   }
 
-  get parts(): readonly Part[] {
-    return [...this.#parts];
+  get parts(): readonly RoleProcess[] {
+    return [...this.#processes];
   }
 
   /** Starts the processes in parallel. Returns false if one fails to start. */
   async start(planned: readonly PlannedProcess[]): Promise<boolean> {
-    const parts = planned.map((one) => new Part(one, this.#flags, this.#onEnd));
-    for (const part of parts) this.#parts.add(part);
+    const parts = planned.map((one) => new RoleProcess(one, this.#flags, this.#onEnd));
+    for (const part of parts) this.#processes.add(part);
     const ready = await Promise.all(parts.map((part) => part.isReady()));
     return !ready.includes(false);
   }
 
   async end(): Promise<void> {
-    for (const role of ENDING_ORDER) {
+    for (const role of SHUTDOWN_ORDER) {
       await Promise.all(this.parts.filter(({ plan }) => plan.role === role).map((part) => part.end()));
     }
   }

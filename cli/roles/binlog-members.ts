@@ -19,8 +19,8 @@ import { readActiveVersion } from '../../sql/index.ts';
 import { notifiedTask, type Storage } from '../../tikv-lite/index.ts';
 
 /** The renewal interval and the lifetime of a node's GC barrier. */
-const HOLD_MS = 10_000;
-const HOLD_SECONDS = 24 * 3600;
+const GC_BARRIER_RENEW_MS = 10_000;
+const GC_BARRIER_TTL_SECONDS = 24 * 3600;
 /** How often the active feature version is read during an upgrade, if there are no change notices. */
 const FORMAT_POLL_MS = 1000;
 /** The prefix of a barrier's name, which is followed by the node's address. */
@@ -37,7 +37,7 @@ interface MembersOptions {
 export async function holdHistory(pd: GrpcPdClient, address: string): Promise<void> {
   const name = `${BARRIER}${address}`;
   if (!(await pd.gcBarriers()).includes(name))
-    await pd.setGcBarrier(name, (await pd.getGcState()).txnSafePoint, HOLD_SECONDS);
+    await pd.setGcBarrier(name, (await pd.getGcState()).txnSafePoint, GC_BARRIER_TTL_SECONDS);
 }
 
 /** Removes a node for good, so that neither GC nor an upgrade waits for it. Returns false if there is no such node. */
@@ -79,14 +79,14 @@ export class BinlogMembers {
     const { pd, storage, timers, logger } = this.#options;
     const holds = new PeriodicTask({
       timers,
-      intervalMs: HOLD_MS,
+      intervalMs: GC_BARRIER_RENEW_MS,
       round: async () => {
         // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
         // same state do not wait for it.
         if (node.hasLostHistory) await pd.setGcBarrier(`${BARRIER}${address}`, await storage.currentTs(), 1);
         // Until a node has opened its files, it does not know what it needs, and keeps the barrier of its last run.
         else if (node.neededAfter !== NO_TS || (await pd.getGcState()).txnSafePoint === NO_TS)
-          await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, HOLD_SECONDS);
+          await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, GC_BARRIER_TTL_SECONDS);
       },
       failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
     });
@@ -102,7 +102,7 @@ export class BinlogMembers {
       notices: storage.notices,
       topics: ['gateways'],
       pollMs: FORMAT_POLL_MS,
-      notifiedMs: () => HOLD_MS,
+      notifiedMs: () => GC_BARRIER_RENEW_MS,
       round: async () => {
         const supported = commonVersion(await this.versions());
         if (supported < BASELINE_FEATURE_VERSION) return;

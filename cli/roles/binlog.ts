@@ -20,12 +20,16 @@ import { RoleServer } from './role-server.ts';
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */
 const CLOSE_MS = 10_000;
 
-export interface BinlogPlace extends ClusterConnection {
+export interface BinlogRoleOptions extends ClusterConnection {
   readonly directory: string;
 }
 
 /** Opens a binlog node and adds its service to `server`. `announceBinlog` must follow once the server listens. */
-export async function openBinlogPart(server: RoleServer, place: BinlogPlace, opened: Opened): Promise<BinlogNode> {
+export async function openBinlogPart(
+  server: RoleServer,
+  place: BinlogRoleOptions,
+  opened: Opened,
+): Promise<BinlogNode> {
   const { env, log } = server.process;
   const { directory, pd, storage, feed } = place;
   await checkVersions(storage);
@@ -46,7 +50,7 @@ export async function openBinlogPart(server: RoleServer, place: BinlogPlace, ope
 export async function announceBinlog(
   server: RoleServer,
   node: BinlogNode,
-  { pd, storage }: BinlogPlace,
+  { pd, storage }: BinlogRoleOptions,
   opened: Opened,
 ): Promise<StatusSource> {
   const { links, reachedAt } = server;

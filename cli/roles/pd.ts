@@ -31,7 +31,7 @@ const ALL_REGIONS = 100_000;
 const START_LIMIT_MS = 10_000;
 const START_POLL_MS = 5;
 
-export type PdPlace = Pick<ReplicatedPdOptions, 'name' | 'directory' | 'beginning' | 'isOnNode'>;
+export type PdRoleOptions = Pick<ReplicatedPdOptions, 'name' | 'directory' | 'beginning' | 'isOnNode'>;
 
 export interface PdPart {
   readonly member: ReplicatedPd;
@@ -48,10 +48,10 @@ function clusterStatus(member: ReplicatedPd): Readonly<Record<string, unknown>> 
     leader: leader?.name ?? null,
     members: member.members,
   };
-  return driver === undefined ? group : { ...group, ...driverStatus(driver) };
+  return driver === undefined ? group : { ...group, ...pdStatus(driver) };
 }
 
-function driverStatus(driver: PlacementDriver): Readonly<Record<string, unknown>> {
+function pdStatus(driver: PlacementDriver): Readonly<Record<string, unknown>> {
   if (!driver.isBootstrapped) return { isBootstrapped: false, stores: [], regions: [] };
   const regions = driver.scanRegions({ start: MIN_KEY }, MAX_SHOWN_REGIONS);
   const { conditions } = driver;
@@ -124,7 +124,11 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
 }
 
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
-function beginningOf({ process: { env, config }, links, reachedAt: address }: RoleServer): PdPlace['beginning'] {
+function bootstrapModeOf({
+  process: { env, config },
+  links,
+  reachedAt: address,
+}: RoleServer): PdRoleOptions['beginning'] {
   const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = config.pd;
   if (stores.length > 0) {
     if (endpoints.length > 0 || group !== '')
@@ -160,7 +164,7 @@ function beginningOf({ process: { env, config }, links, reachedAt: address }: Ro
 }
 
 /** Opens a PD member and adds its services to `server`. Rejects with DiskError, ConfigError or PdError. */
-export async function openPdPart(server: RoleServer, place: PdPlace, opened: Opened): Promise<PdPart> {
+export async function openPdPart(server: RoleServer, place: PdRoleOptions, opened: Opened): Promise<PdPart> {
   const { env, config, log } = server.process;
   const { links, reachedAt } = server;
   const { directory, beginning } = place;
@@ -191,7 +195,7 @@ export async function openPdRole(parts: ProcessParts, opened: Opened): Promise<R
   const { env, config } = parts;
   const server = await RoleServer.open(parts, config.pd, opened);
   const { name, 'data-dir': directory } = config.pd;
-  const beginning = beginningOf(server);
+  const beginning = bootstrapModeOf(server);
   const { member, source } = await openPdPart(server, { name, directory, beginning }, opened);
   const address = await server.listen(opened);
   member.reachableAt(server.reachedAt);

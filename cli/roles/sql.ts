@@ -29,7 +29,7 @@ import { BinlogMembers } from './binlog-members.ts';
 import { detectTikv } from './detect-tikv.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
-const GOODBYE_MS = 5000;
+const DEREGISTER_TIMEOUT_MS = 5000;
 
 export interface GatewayLinks {
   readonly pd: GrpcPdClient;
@@ -159,7 +159,7 @@ export async function openGateway(
     }),
   });
   const drainMs = (config.server['graceful-wait-s'] + config.server['drain-s']) * 1000;
-  return { ...frontEnd, closesWithinMs: drainMs + GOODBYE_MS };
+  return { ...frontEnd, closesWithinMs: drainMs + DEREGISTER_TIMEOUT_MS };
 }
 
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */

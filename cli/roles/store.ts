@@ -4,7 +4,7 @@ import { ConfigError, Metrics, type Opened } from '../../base/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
-  type ClaimedDirectory,
+  type LockedDirectory,
   measureStoreMemory,
   openStoreNode,
   readStoreIdentity,
@@ -28,9 +28,9 @@ import type { StatusSource } from '../status/status-server.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
 import { RoleServer } from './role-server.ts';
 
-export interface StorePlace extends Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember' | 'clusterId'> {
+export interface StoreRoleOptions extends Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember' | 'clusterId'> {
   readonly directory: string;
-  readonly claimed?: ClaimedDirectory;
+  readonly claimed?: LockedDirectory;
 }
 
 export interface StorePart {
@@ -77,7 +77,7 @@ function addStoreServices(server: RoleServer, node: StoreNode, pd: GrpcPdClient)
 }
 
 /** Opens a store and adds its services to `server`. A new store cannot open until PD is reachable. */
-export async function openStorePart(server: RoleServer, place: StorePlace, opened: Opened): Promise<StorePart> {
+export async function openStorePart(server: RoleServer, place: StoreRoleOptions, opened: Opened): Promise<StorePart> {
   const { env, config, log, memory } = server.process;
   const { store: settings } = config;
   // A store that already knows its cluster id opens without PD, because its regions need their replicas even while PD

@@ -24,7 +24,7 @@ import {
 import type { ChildFlags } from '../playground/part.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
 import { printReady, untilStopped } from '../run-role.ts';
-import { noteStores, storesIn } from './store-count.ts';
+import { saveStoreCount, storesIn } from './store-count.ts';
 
 export interface SeveralStoresFlags extends ChildFlags {
   readonly stores: number;
@@ -163,7 +163,7 @@ async function start(
   const [first, ...others] = of('store');
   if (!(await group.start(first === undefined ? [] : [first]))) return never;
   if (isNew) await keepOneReplica(`${HOST}:${of('pd')[0]?.port}`);
-  await noteStores(directory, stores);
+  await saveStoreCount(directory, stores);
   if (!(await group.start(others)) || !(await group.start(of('binlog', 'sql')))) return never;
   return undefined;
 }

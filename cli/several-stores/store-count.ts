@@ -22,7 +22,7 @@ export async function storesIn(directory: string): Promise<number> {
   throw new ConfigError(`${fileOf(directory)} does not contain a valid number of stores`);
 }
 
-export async function noteStores(directory: string, count: number): Promise<void> {
+export async function saveStoreCount(directory: string, count: number): Promise<void> {
   await realEnv.disk.replaceFile(fileOf(directory), Buffer.from(`${count}\n`));
 }
 

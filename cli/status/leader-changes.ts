@@ -11,7 +11,7 @@ export class LeaderChanges implements RegionObserver {
   readonly #timers: Timers;
   readonly #logger: Logger;
   /** The regions that a split has created on their parent's leader. Their first election changes nothing. */
-  readonly #newborn = new Set<RegionId>();
+  readonly #newlySplitRegions = new Set<RegionId>();
   #regionIds: RegionId[] = [];
   #loggedCount = 0;
   #timer: TimerHandle | undefined;
@@ -23,15 +23,15 @@ export class LeaderChanges implements RegionObserver {
 
   split(parent: RegionKv, parts: readonly RegionKv[]): void {
     if (!parent.isLeader) return;
-    for (const { regionId } of parts) if (regionId !== parent.regionId) this.#newborn.add(regionId);
+    for (const { regionId } of parts) if (regionId !== parent.regionId) this.#newlySplitRegions.add(regionId);
   }
 
   removed(regionId: RegionId): void {
-    this.#newborn.delete(regionId);
+    this.#newlySplitRegions.delete(regionId);
   }
 
   becameLeader({ regionId, region }: RegionKv): void {
-    if (this.#newborn.delete(regionId) || region.peers.length === 1) return;
+    if (this.#newlySplitRegions.delete(regionId) || region.peers.length === 1) return;
     this.count++;
     if (this.#regionIds.length < MAX_LOGGED_REGIONS) this.#regionIds.push(regionId);
     this.#timer ??= this.#timers.after(LOG_DELAY_MS, () => this.#log());

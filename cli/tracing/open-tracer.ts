@@ -36,7 +36,7 @@ export function openTracer({ url, sampleRatio, isParentBased, attributes }: Trac
       const outside = options.parent === undefined ? context.active() : contextOf(options.parent);
       const span = spans.startSpan(name, options.kind === undefined ? {} : { kind: KINDS[options.kind] }, outside);
       if (span.isRecording()) span.setAttributes(attributesOf(options));
-      return context.with(trace.setSpan(outside, span), () => ended(span, work));
+      return context.with(trace.setSpan(outside, span), () => runAndEndSpan(span, work));
     },
     carried() {
       const running = trace.getSpanContext(context.active());
@@ -64,7 +64,7 @@ function contextOf(parent: Uint8Array): Context {
   });
 }
 
-function ended<T>(span: Span, work: () => T): T {
+function runAndEndSpan<T>(span: Span, work: () => T): T {
   const failed = (error: unknown): never => {
     span.setStatus({ code: SpanStatusCode.ERROR, message: error instanceof Error ? error.name : 'error' });
     span.end();

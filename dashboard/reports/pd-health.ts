@@ -1,7 +1,7 @@
 /** Asks PD for the stores and for the problems that it sees. If PD does not respond, that is the problem. */
 
 import type { Timers } from '../../base/index.ts';
-import { PdError, type Problem, problem, type StoreAnswer } from '../../pd/index.ts';
+import { PdError, type Problem, problem, type StoreResponse } from '../../pd/index.ts';
 import type { ClusterView } from '../../tikv-lite/index.ts';
 import { LastKnown } from './last-known.ts';
 import { lostQuorums, withTikvRemedy } from './tikv-problems.ts';
@@ -10,7 +10,7 @@ import { lostQuorums, withTikvRemedy } from './tikv-problems.ts';
 const PD_WAIT_MS = 4000;
 
 export type StoreSummary = Pick<
-  StoreAnswer,
+  StoreResponse,
   'storeId' | 'address' | 'state' | 'version' | 'labels' | 'regionCount' | 'leaderCount'
 > & {
   /** Set for TiKV's stores, which send no report of their own. */
@@ -55,8 +55,8 @@ export class PdObserver {
   async #load(): Promise<PdHealth> {
     const cluster = this.#cluster;
     const [health, listed] = await Promise.all([
-      cluster.ask({ kind: 'health' }).catch(unlessUnsupported),
-      cluster.ask({ kind: 'stores' }).catch(unlessUnsupported),
+      cluster.ask({ kind: 'health' }).catch(ignoreUnsupported),
+      cluster.ask({ kind: 'stores' }).catch(ignoreUnsupported),
     ]);
     const stores: readonly StoreSummary[] =
       listed ??
@@ -80,7 +80,7 @@ export class PdObserver {
 }
 
 /** TiKV's PD has no administration API, and an earlier version of Shoal calls an unknown request invalid. */
-function unlessUnsupported(error: unknown): undefined {
+function ignoreUnsupported(error: unknown): undefined {
   if (error instanceof PdError && (error.kind === 'unsupported' || error.kind === 'invalid-value')) return undefined;
   throw error;
 }

@@ -18,7 +18,7 @@ function withoutLeadingComments(sql: string): string {
   return text;
 }
 
-function standIn(type: FieldType | undefined): BoundParameter {
+function dummyParameter(type: FieldType | undefined): BoundParameter {
   if (type?.class === 'datetime') return boundText('2000-01-01');
   return type?.class === 'string' || type?.class === 'bytes' ? boundText('1') : { value: 1, type: fieldTypes.bigint() };
 }
@@ -44,7 +44,7 @@ export async function planOf(session: ClientSession, database: string | null, sq
   let hasPlaceholders = false;
   const rows = await execute(session, `EXPLAIN FORMAT=TREE ${statement}`, (types) => {
     hasPlaceholders = types.length > 0;
-    return types.map(standIn);
+    return types.map(dummyParameter);
   });
   return { tree: rows[0]?.[0] ?? '', hasPlaceholders };
 }

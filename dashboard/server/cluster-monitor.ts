@@ -15,7 +15,7 @@ import { gatewayReports, MemberHistories } from './member-reports.ts';
 import { SharedResult } from './shared-result.ts';
 import { currentSample, memberOf, roleOf } from './topology.ts';
 
-const REPORTS_LAST_MS = 2000;
+const REPORTS_TTL_MS = 2000;
 /** Longer than the time after which a request gives up on one unresponsive gateway. */
 const GATEWAYS_WAIT_MS = 4000;
 
@@ -44,8 +44,8 @@ export class ClusterMonitor {
     this.#isCluster = sql.context.gateways !== undefined;
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
     this.#gateways = new LastKnown<readonly MemberReport[]>(env.timers, GATEWAYS_WAIT_MS, []);
-    this.#status = new SharedResult(env, REPORTS_LAST_MS, () => this.#collectStatus());
-    this.#heatReports = new SharedResult(env, REPORTS_LAST_MS, () => this.#collectHeat());
+    this.#status = new SharedResult(env, REPORTS_TTL_MS, () => this.#collectStatus());
+    this.#heatReports = new SharedResult(env, REPORTS_TTL_MS, () => this.#collectHeat());
   }
 
   /** `ownFailure` resolves to the reason why this gateway's health check fails, if it does. */

@@ -47,7 +47,7 @@ const HEADERS = {
   'X-Content-Type-Options': 'nosniff',
 } as const;
 
-const VIEW_LASTS_MS = 1000;
+const VIEW_TTL_MS = 1000;
 const MAX_BODY_BYTES = 1 << 20;
 const MINUTE_MS = 60_000;
 
@@ -155,7 +155,7 @@ export class Dashboard {
   }
 
   #shared<T>(load: (sql: SqlLayer) => Promise<T>): SharedResult<T> {
-    return new SharedResult(this.#options.env, VIEW_LASTS_MS, () => load(this.#options.sql));
+    return new SharedResult(this.#options.env, VIEW_TTL_MS, () => load(this.#options.sql));
   }
 
   #views(problem: () => Promise<string | undefined>): { readonly [Name in keyof Views]: Handler<Views[Name]> } {

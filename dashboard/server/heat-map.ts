@@ -22,14 +22,14 @@ const MAX_ROWS_IN_GROUP = 16;
 
 type Tables = ReturnType<typeof tablesById>;
 
-interface Named {
+interface NamedTable {
   readonly name: string;
   readonly info: TableInfo;
   readonly partition: string | undefined;
 }
 
 /** The statistics of one part in one round. */
-interface Timed extends PartHeat {
+interface TimedHeat extends PartHeat {
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -37,8 +37,8 @@ interface Timed extends PartHeat {
 type Axis = Omit<HeatMap, 'groups'>;
 
 /** Returns the tables by the ids under which their keys are stored. */
-function byStoredId(tables: Tables): ReadonlyMap<number, Named> {
-  const named = new Map<number, Named>();
+function byStoredId(tables: Tables): ReadonlyMap<number, NamedTable> {
+  const named = new Map<number, NamedTable>();
   for (const { database, info } of tables.values()) {
     const [name, { partitioning }] = [`${database}.${info.name}`, info];
     named.set(info.id, { name, info, partition: undefined });
@@ -50,7 +50,7 @@ function byStoredId(tables: Tables): ReadonlyMap<number, Named> {
   return named;
 }
 
-function titleOf({ tableId, indexId }: KeyPart, tables: ReadonlyMap<number, Named>): Omit<HeatGroup, 'rows'> {
+function titleOf({ tableId, indexId }: KeyPart, tables: ReadonlyMap<number, NamedTable>): Omit<HeatGroup, 'rows'> {
   if (tableId === METADATA_TABLE_ID) return { table: 'Metadata', part: '' };
   if (tableId === OTHER_TABLE_ID) return { table: 'Other', part: '' };
   const { name = `Table ${tableId}`, info, partition } = tables.get(tableId) ?? {};
@@ -83,7 +83,7 @@ function joinRows(upper: HeatGroup['rows'], lower: HeatGroup['rows']): HeatGroup
   return [{ range: first.range, reads: add('reads'), writes: add('writes') }, ...others];
 }
 
-function rowsOf(rounds: readonly Timed[], { startMs, columnMs, columns }: Axis): HeatGroup['rows'] {
+function rowsOf(rounds: readonly TimedHeat[], { startMs, columnMs, columns }: Axis): HeatGroup['rows'] {
   let [first, last, width] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1];
   for (const round of rounds) {
     width = Math.max(width, round.width);
@@ -122,7 +122,7 @@ export function heatMapOf(rounds: readonly HeatRound[], tables: Tables, nowMs: n
   // Every store has reported the time up to one heartbeat interval ago.
   const endMs = Math.floor(nowMs / SAMPLE_INTERVAL_MS - 1) * SAMPLE_INTERVAL_MS;
   const axis = { startMs: endMs - columns * columnMs, columnMs, columns };
-  const parts = new Map<string, Timed[]>();
+  const parts = new Map<string, TimedHeat[]>();
   for (const { atMs, intervalMs, parts: heats } of rounds) {
     if (atMs <= axis.startMs || atMs - intervalMs >= endMs) continue;
     for (const heat of heats) {

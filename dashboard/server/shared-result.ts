@@ -7,7 +7,7 @@ const TIMEOUT_MS = 8000;
 
 export class SharedResult<T> {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
-  readonly #lastsMs: number;
+  readonly #ttlMs: number;
   readonly #load: () => Promise<T>;
   #result: Promise<T> | undefined;
   /** Infinite while the request runs, so that requests to a cluster that hangs do not pile up. */
@@ -15,7 +15,7 @@ export class SharedResult<T> {
 
   constructor(env: Pick<Env, 'clock' | 'timers'>, lastsMs: number, load: () => Promise<T>) {
     this.#env = env;
-    this.#lastsMs = lastsMs;
+    this.#ttlMs = lastsMs;
     this.#load = load;
   }
 
@@ -25,7 +25,7 @@ export class SharedResult<T> {
     if (this.#result === undefined || clock.monotonicMs() >= this.#expiresMs) {
       this.#expiresMs = Number.POSITIVE_INFINITY;
       this.#result = this.#load().finally(() => {
-        this.#expiresMs = clock.monotonicMs() + this.#lastsMs;
+        this.#expiresMs = clock.monotonicMs() + this.#ttlMs;
       });
     }
     const result = await within(timers, TIMEOUT_MS, this.#result);

@@ -18,7 +18,7 @@ import { LastKnown } from '../reports/last-known.ts';
 
 const ROOT = 'root';
 /** The Host headers of a local browser. Any other name that resolves to this machine may be a DNS rebinding attack. */
-const OWN_NAMES = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
+const LOOPBACK_HOSTS = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
 const MAX_CACHED_PASSWORDS = 64;
 /** How long a request that only looks waits for the current accounts. */
 const ACCOUNTS_WAIT_MS = 2000;
@@ -44,7 +44,7 @@ export function addressOf(context: Context): string {
 /** Returns whether the request has a loopback Host header and did not pass through a proxy. */
 function isDirect({ req }: Context): boolean {
   const isForwarded = ['x-forwarded-for', 'x-real-ip', 'forwarded'].some((name) => req.header(name) !== undefined);
-  return !isForwarded && OWN_NAMES.test(req.header('host') ?? '');
+  return !isForwarded && LOOPBACK_HOSTS.test(req.header('host') ?? '');
 }
 
 /** Browsers send Sec-Fetch-Site only to secure origins, and Origin with every POST. Other clients send neither. */

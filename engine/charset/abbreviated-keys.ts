@@ -11,7 +11,7 @@ import { lowerBound } from '../../base/index.ts';
 import type { Weights } from './weight-table.ts';
 
 /** `from` is the length of an ASCII prefix that all strings share and that is skipped. */
-export type TextHead = (text: string, from: number) => number;
+export type KeyAbbreviator = (text: string, from: number) => number;
 
 const DIGITS = 6;
 const RAW_WEIGHTS = 3;
@@ -21,7 +21,7 @@ const SPACE = 0x20;
 const ASCII = 128;
 
 /** Returns the head function for a collation in which a character's weights do not depend on its neighbors. */
-export function weightedHead(weightsOf: (codePoint: number) => Weights, padSpace: boolean): TextHead {
+export function weightedAbbreviator(weightsOf: (codePoint: number) => Weights, padSpace: boolean): KeyAbbreviator {
   let ranks: Ranks | undefined;
   return (text, from) => {
     ranks ??= new Ranks(weightsOf, padSpace);
@@ -69,14 +69,14 @@ class Ranks {
       if (at < text.length) {
         const code = text.charCodeAt(at);
         digit = code < ASCII ? (this.#digits[code] as number) : -1;
-        if (digit < 0) return this.#headOfAny(text, from);
+        if (digit < 0) return this.#abbreviateAnyText(text, from);
       }
       head = head * this.#base + digit;
     }
     return head;
   }
 
-  #headOfAny(text: string, from: number): number {
+  #abbreviateAnyText(text: string, from: number): number {
     const weights: number[] = [];
     for (let at = from; at < text.length && weights.length < DIGITS + RAW_WEIGHTS; ) {
       const codePoint = text.codePointAt(at) as number;
@@ -104,7 +104,7 @@ class Ranks {
 }
 
 /** Returns the head function for ordering by code point or byte. Each character below `exact` has its own digit. */
-export function plainHead(exact: 128 | 256, padSpace: boolean): TextHead {
+export function plainAbbreviator(exact: 128 | 256, padSpace: boolean): KeyAbbreviator {
   const base = exact + 2;
   const end = padSpace ? SPACE + 1 : 0;
   return (text, from) => {

@@ -2,7 +2,7 @@
  * Ordering for the `_bin` collations and for `binary`, which compare code points or encoded bytes instead of weights.
  */
 
-import { plainHead } from './abbreviated-keys.ts';
+import { plainAbbreviator } from './abbreviated-keys.ts';
 import { trimEndSpaces, type WeightedOrder } from './weighted-order.ts';
 
 const SURROGATES = /[\ud800-\udfff]/;
@@ -42,7 +42,7 @@ function utf8Key(text: string): string {
 
 /** The binary order of Unicode character sets. Sort keys are UTF-8, which preserves code point order. */
 export function codePointOrder(padSpace: boolean): WeightedOrder {
-  const head = plainHead(128, padSpace);
+  const head = plainAbbreviator(128, padSpace);
   const primaryWeights = (codePoint: number): readonly number[] => [codePoint];
   if (!padSpace) return { compare: compareCodePoints, sortKey: utf8Key, head, primaryWeights };
   return {
@@ -57,7 +57,7 @@ export function codePointOrder(padSpace: boolean): WeightedOrder {
 export const byteOrder: WeightedOrder = {
   compare: compareUnits,
   sortKey: (text) => text,
-  head: plainHead(256, false),
+  head: plainAbbreviator(256, false),
 };
 
 /** The order of the encoded bytes, for non-Unicode character sets. */

@@ -4,7 +4,7 @@ import iconv from 'iconv-lite';
 import { TextBuilder } from '../../base/index.ts';
 import type { Charset } from './collation.ts';
 import { charsetRows, singleByteCharacters } from './data/charsets.ts';
-import { type Codec, ownCharacter, withUnmappedCodes } from './unmapped-codes.ts';
+import { type Codec, privateUseCharacter, withUnmappedCodes } from './unmapped-codes.ts';
 
 const QUESTION_MARK = 0x3f;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -79,7 +79,7 @@ function characterCodes(base64: string): readonly number[] {
 /** Returns the codec of a single-byte character set. Only in `ascii` are unassigned bytes invalid. */
 function singleByte(name: string, base64: string): Codec {
   const characters = characterCodes(base64).map((code, byte) =>
-    code === NO_CHARACTER && name !== 'ascii' ? ownCharacter(byte) : String.fromCharCode(code),
+    code === NO_CHARACTER && name !== 'ascii' ? privateUseCharacter(byte) : String.fromCharCode(code),
   );
   const bytes = new Map(characters.map((character, byte) => [character, byte]));
   const known = (character: string): boolean => character !== '\uffff' && bytes.has(character);

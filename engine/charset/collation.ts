@@ -1,6 +1,6 @@
 /** The interfaces for character sets and collations. */
 
-import type { TextHead } from './abbreviated-keys.ts';
+import type { KeyAbbreviator } from './abbreviated-keys.ts';
 import type { CharacterClasses } from './character-classes.ts';
 
 export interface Charset {
@@ -49,7 +49,7 @@ export interface Collation {
    * `from` characters, which all strings must share. Undefined if the collation has none, for example because of
    * contractions.
    */
-  readonly head: TextHead | undefined;
+  readonly head: KeyAbbreviator | undefined;
   /**
    * Returns the weights of a character at the first level of comparison. Strings that differ in them compare as the
    * weights do. Undefined if weights depend on neighboring characters, or if the collation compares encoded bytes.

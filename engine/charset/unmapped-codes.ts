@@ -14,7 +14,7 @@ export type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'> & Partial<P
 const PLANE = 0xf0000;
 const THREE_BYTES_PLANE = 0x100000;
 const THREE_BYTES = 0x8f;
-const OWN_CODES = /([\u{f0000}-\u{10ffff}])/u;
+const PRIVATE_USE_CODES = /([\u{f0000}-\u{10ffff}])/u;
 const QUESTION_MARK = Buffer.from('?');
 
 type Ranges = readonly (readonly [number, number])[];
@@ -35,20 +35,20 @@ const PAIRS: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> =
  * The lead bytes of the NEC and IBM extensions, which ujis does not map. Decoding them would give two codes the same
  * character.
  */
-const UNKNOWN_HEADS: Readonly<Record<string, readonly number[]>> = { ujis: [0xad, 0xf9, 0xfa, 0xfb, 0xfc] };
+const UNKNOWN_LEAD_BYTES: Readonly<Record<string, readonly number[]>> = { ujis: [0xad, 0xf9, 0xfa, 0xfb, 0xfc] };
 
 function isIn(ranges: Ranges, byte: number | undefined): boolean {
   return byte !== undefined && ranges.some(([first, last]) => byte >= first && byte <= last);
 }
 
-export function ownCharacter(code: number): string {
+export function privateUseCharacter(code: number): string {
   return String.fromCodePoint(PLANE + code);
 }
 
 /** Replaces the kept codes in a string of `charset`, as conversion to another character set does. */
 export function replaceUnmappedCodes(text: string, charset: Charset): string {
-  if (!OWN_CODES.test(text)) return text;
-  return text.replaceAll(new RegExp(OWN_CODES, 'gu'), (code) => {
+  if (!PRIVATE_USE_CODES.test(text)) return text;
+  return text.replaceAll(new RegExp(PRIVATE_USE_CODES, 'gu'), (code) => {
     const character = charset.decode(charset.encode(code));
     return character === undefined || character === code ? '?' : character;
   });
@@ -59,14 +59,14 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
   const pairs = PAIRS[name];
   if (pairs === undefined) return known;
   const [heads, tails] = pairs;
-  const unknownHeads = UNKNOWN_HEADS[name] ?? [];
+  const unknownHeads = UNKNOWN_LEAD_BYTES[name] ?? [];
   const hasThree = name === 'ujis' || name === 'eucjpms';
 
   /** Returns undefined if the bytes are not a well-formed code. */
   const ownCodeAt = (bytes: Uint8Array, at: number): { readonly text: string; readonly width: number } | undefined => {
     const [head, second, third] = [bytes[at] as number, bytes[at + 1], bytes[at + 2]];
     if (isIn(heads, head) && isIn(tails, second))
-      return { text: ownCharacter(head * 256 + (second as number)), width: 2 };
+      return { text: privateUseCharacter(head * 256 + (second as number)), width: 2 };
     if (!hasThree || head !== THREE_BYTES || !isIn(tails, second) || !isIn(tails, third)) return undefined;
     return { text: String.fromCodePoint(THREE_BYTES_PLANE + (second as number) * 256 + (third as number)), width: 3 };
   };
@@ -115,14 +115,16 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
   };
 
   const encode = (text: string): Uint8Array => {
-    if (!OWN_CODES.test(text)) return known.encode(text);
-    return Buffer.concat(text.split(OWN_CODES).map((part, i) => (i % 2 === 0 ? known.encode(part) : bytesOf(part))));
+    if (!PRIVATE_USE_CODES.test(text)) return known.encode(text);
+    return Buffer.concat(
+      text.split(PRIVATE_USE_CODES).map((part, i) => (i % 2 === 0 ? known.encode(part) : bytesOf(part))),
+    );
   };
 
   return {
     encode,
     decode,
     decodeExactly,
-    canEncode: (text) => (OWN_CODES.test(text) ? decodeExactly(encode(text)) === text : known.canEncode(text)),
+    canEncode: (text) => (PRIVATE_USE_CODES.test(text) ? decodeExactly(encode(text)) === text : known.canEncode(text)),
   };
 }

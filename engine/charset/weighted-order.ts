@@ -6,7 +6,7 @@
  */
 
 import { TextBuilder } from '../../base/index.ts';
-import { type TextHead, weightedHead } from './abbreviated-keys.ts';
+import { type KeyAbbreviator, weightedAbbreviator } from './abbreviated-keys.ts';
 import { isSurrogate } from './character-classes.ts';
 import type { Weights } from './weight-table.ts';
 
@@ -25,7 +25,7 @@ export interface WeightedOrder {
   /** See `Collation.groupKey`. Undefined for orders without a table of ASCII weights. */
   readonly groupKeys?: GroupKeys | undefined;
   /** See `Collation.head`. */
-  readonly head?: TextHead | undefined;
+  readonly head?: KeyAbbreviator | undefined;
   /** See `Collation.primaryWeights`. */
   readonly primaryWeights?: ((codePoint: number) => Weights) | undefined;
 }
@@ -221,7 +221,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   };
 
   const groupKeys = isSingleLevel ? groupKeysOf(primary, padSpace) : undefined;
-  return { compare, sortKey, groupKeys, head: weightedHead(primary, padSpace), primaryWeights: primary };
+  return { compare, sortKey, groupKeys, head: weightedAbbreviator(primary, padSpace), primaryWeights: primary };
 }
 
 /**

@@ -22,7 +22,7 @@ export class FixedWidthPairs {
     this.tailBytes = tailBytes;
     this.value = value;
     assert(
-      this.count >= 1 && areRising(viewOf(tails), tailBytes),
+      this.count >= 1 && areAscending(viewOf(tails), tailBytes),
       'a fixed-width batch must be non-empty and have ascending keys',
     );
   }
@@ -49,7 +49,7 @@ export class FixedWidthPairs {
  * Returns whether the suffixes strictly ascend. It compares four bytes at a time; the last word may overlap bytes that
  * already compared equal.
  */
-function areRising(tails: DataView, tailBytes: number): boolean {
+function areAscending(tails: DataView, tailBytes: number): boolean {
   for (let start = tailBytes, end = tails.byteLength; start < end; start += tailBytes) {
     const last = start + tailBytes - 4;
     let at = start;

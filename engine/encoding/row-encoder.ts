@@ -1,6 +1,6 @@
 /** Encodes rows in TiDB's row format v2. There is one encoder for each set of columns, shared by all sessions. */
 
-import { AssertionError, bufferOver, utf8Room, writeUtf8 } from '../../base/index.ts';
+import { AssertionError, bufferOver, maxUtf8Bytes, writeUtf8 } from '../../base/index.ts';
 import type { ColumnInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
@@ -239,7 +239,7 @@ function writeText(text: string, at: number): number {
     }
     if (i === length) return at + length;
   }
-  reserve(at + utf8Room(text));
+  reserve(at + maxUtf8Bytes(text));
   return at + writeUtf8(scratch, at, text);
 }
 

@@ -19,7 +19,7 @@ import { compileKeyedOr } from './keyed-or.ts';
 import { compileLongIn } from './long-in.ts';
 import { findFunction, functionTraits } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
-import { withOwnText, withRoomFor } from './working-memory.ts';
+import { withDetachedString, withMemoryCheck } from './working-memory.ts';
 
 export interface CompiledExpression {
   readonly type: FieldType;
@@ -66,8 +66,8 @@ function compileNode(expression: Expression): CompiledNode {
       const long = compileLong?.(expression, compileNode);
       if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
-      const args = expression.args.map((arg, i) => withRoomFor(expression.name, i, compileNode(arg)));
-      return withOwnText(expression, definition.compile(expression, args));
+      const args = expression.args.map((arg, i) => withMemoryCheck(expression.name, i, compileNode(arg)));
+      return withDetachedString(expression, definition.compile(expression, args));
     }
     default:
       return assertNever(expression);
@@ -81,10 +81,10 @@ export function isPure(expression: Expression): boolean {
 }
 
 export function compileExpression(expression: Expression): CompiledExpression {
-  return present(compileNode(expression));
+  return toCompiledExpression(compileNode(expression));
 }
 
-function present(node: CompiledNode): CompiledExpression {
+function toCompiledExpression(node: CompiledNode): CompiledExpression {
   const { type } = node;
   return {
     type,

@@ -65,7 +65,7 @@ export function constantNode(type: FieldType, value: Datum): CompiledNode {
 
 export function parameterNode(type: FieldType, index: number): CompiledNode {
   const row: RowFunction = (_row, context) => context.parameters[index] as Datum;
-  return { type, constant: true, sequential: false, quiet: true, columns: [], row, values: spread(row) };
+  return { type, constant: true, sequential: false, quiet: true, columns: [], row, values: broadcast(row) };
 }
 
 /** Creates the node for a parameter that throws the error of its subquery, if that has failed. */
@@ -75,10 +75,10 @@ export function fallibleParameterNode(type: FieldType, index: number): CompiledN
     if (error !== undefined) throw error;
     return context.parameters[index] as Datum;
   };
-  return { type, constant: true, sequential: false, quiet: false, columns: [], row, values: spread(row) };
+  return { type, constant: true, sequential: false, quiet: false, columns: [], row, values: broadcast(row) };
 }
 
-function spread(row: RowFunction): BatchFunction {
+function broadcast(row: RowFunction): BatchFunction {
   return (batch, context) => new Array<Datum>(batch.length).fill(row(NO_ROW, context));
 }
 
@@ -118,7 +118,7 @@ function nodeOf(shape: ReturnType<typeof frame>, row: RowFunction, values: Batch
 /** Evaluates `row` once for each row of the batch, or only once if the node is constant. */
 export function liftRows(traits: NodeTraits, args: readonly CompiledNode[], row: RowFunction): CompiledNode {
   const shape = frame(traits, args);
-  return nodeOf(shape, row, shape.constant ? spread(row) : rowByRow(shape.columns, row));
+  return nodeOf(shape, row, shape.constant ? broadcast(row) : rowByRow(shape.columns, row));
 }
 
 /** Turns a row function that reads `columns` into a batch function. */
@@ -151,7 +151,7 @@ function withLoop(
   loop: BatchFunction,
 ): CompiledNode {
   const shape = frame(traits, args);
-  if (shape.constant) return nodeOf(shape, row, spread(row));
+  if (shape.constant) return nodeOf(shape, row, broadcast(row));
   const isRowByRow = shape.sequential || args.some(mayBeLong);
   return nodeOf(shape, row, isRowByRow ? rowByRow(shape.columns, row) : loop);
 }

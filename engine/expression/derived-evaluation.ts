@@ -145,12 +145,12 @@ export function deriveEvaluation(base: EvaluationContext, changes: EvaluationCha
 }
 
 /** Returns a context for IGNORE, in which data errors become warnings. */
-export function ignoring(evaluation: EvaluationContext): EvaluationContext {
+export function withIgnore(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { ignoreErrors: true });
 }
 
 /** Returns a context that throws data errors, regardless of the statement and its sql_mode. */
-export function strictly(evaluation: EvaluationContext): EvaluationContext {
+export function withStrictMode(evaluation: EvaluationContext): EvaluationContext {
   const sqlMode = { ...evaluation.sqlMode, strict: true, noZeroDate: true, noZeroInDate: true };
   return deriveEvaluation(evaluation, { sqlMode, ignoreErrors: false, statementKind: 'insert', hear: () => undefined });
 }

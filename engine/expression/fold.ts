@@ -1,7 +1,7 @@
 /** Constant folding: calls whose arguments are all constants become constants. */
 
 import { isBug } from '../../base/index.ts';
-import { convertsQuietly, isBeyondBigint } from './cast/cast.ts';
+import { convertsWithoutWarning, isBeyondBigint } from './cast/cast.ts';
 import { coercibilityOf } from './collation-aggregation.ts';
 import { compileExpression } from './compile.ts';
 import { NO_ROW } from './compiled-node.ts';
@@ -53,5 +53,5 @@ function overflowsCast({ name, type }: CallExpression, arg: Expression): boolean
 
 /** Returns whether folding would add a warning, because the same string as a literal converts with one. */
 function isQuietCast({ name, type }: CallExpression, arg: Expression): boolean {
-  return name.startsWith('cast') && type.class === 'real' && arg.type.class === 'string' && convertsQuietly(arg);
+  return name.startsWith('cast') && type.class === 'real' && arg.type.class === 'string' && convertsWithoutWarning(arg);
 }

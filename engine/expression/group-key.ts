@@ -49,9 +49,9 @@ function timestampKey(value: DateTime): GroupKey {
 }
 
 /** The capacity of the key cache in `textKey`. After this many misses, a cache with a low hit rate is bypassed. */
-const REMEMBERED_TEXTS = 16_384;
+const MAX_CACHED_STRINGS = 16_384;
 /** Longer strings are not cached, because the cache is not charged to any statement. */
-const MAX_REMEMBERED_LENGTH = 128;
+const MAX_CACHED_LENGTH = 128;
 
 /** Keys of ASCII strings are cheap to compute. Keys of other strings are cached for as long as values repeat. */
 function textKey(collation: Collation): (value: Datum) => GroupKey {
@@ -62,15 +62,15 @@ function textKey(collation: Collation): (value: Datum) => GroupKey {
     const text = value as string;
     const ascii = collation.asciiGroupKey(text);
     if (ascii !== undefined) return ascii;
-    const isInVain = misses >= REMEMBERED_TEXTS && hits < misses;
-    if (isInVain || text.length > MAX_REMEMBERED_LENGTH) return collation.groupKey(text);
+    const isInVain = misses >= MAX_CACHED_STRINGS && hits < misses;
+    if (isInVain || text.length > MAX_CACHED_LENGTH) return collation.groupKey(text);
     const remembered = known.get(text);
     if (remembered !== undefined) {
       hits++;
       return remembered;
     }
     misses++;
-    if (known.size >= REMEMBERED_TEXTS) known.clear();
+    if (known.size >= MAX_CACHED_STRINGS) known.clear();
     const key = collation.groupKey(text);
     known.set(text, key);
     return key;

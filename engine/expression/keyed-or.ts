@@ -13,7 +13,7 @@ import { onceInExecution } from './once-in-execution.ts';
 import { truthOf } from './truth.ts';
 
 /** Fewer disjuncts are just as fast to evaluate in sequence. */
-const MANY_SIDES = 32;
+const MANY_DISJUNCTS = 32;
 const KEYED_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal', 'string', 'bytes', 'datetime']);
 
 /** A condition `column = value`. `subject` identifies the column. */
@@ -24,7 +24,7 @@ interface Equality {
 }
 
 /** The indexes of the disjuncts by key. A disjunct with a NULL value has no key, and may be unknown for any row. */
-interface SidesByKey {
+interface DisjunctsByKey {
   readonly byKey: ReadonlyMap<string, readonly number[]>;
   readonly withNull: readonly number[];
 }
@@ -32,7 +32,7 @@ interface SidesByKey {
 /** Returns undefined if the OR does not have this form. */
 export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNode | undefined {
   const written = operandsOf('or', or);
-  if (written.length < MANY_SIDES) return undefined;
+  if (written.length < MANY_DISJUNCTS) return undefined;
   const { shared, isAll } = sharedEqualities(written);
   if (shared.length === 0) return undefined;
   const columns = shared.map(({ column }) => compile(column));
@@ -44,7 +44,7 @@ export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNo
     values.includes(null) ? undefined : compositeKey(values.map((value, i) => keyers[i]!(value)));
   const fixed = written.flatMap((side) => {
     const own = equalitiesOf(side);
-    return shared.map(({ subject }) => about(subject, own)!.value);
+    return shared.map(({ subject }) => equalityOn(subject, own)!.value);
   });
   const { quiet, valuesIn } = compileFixed(fixed, compile);
   const sidesIn = onceInExecution(fixed, (context) => {
@@ -65,7 +65,7 @@ export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNo
   });
 }
 
-function byKeys(keys: readonly (string | undefined)[]): SidesByKey {
+function byKeys(keys: readonly (string | undefined)[]): DisjunctsByKey {
   const byKey = new Map<string, number[]>();
   const withNull: number[] = [];
   for (const [i, key] of keys.entries()) {
@@ -76,7 +76,7 @@ function byKeys(keys: readonly (string | undefined)[]): SidesByKey {
   return { byKey, withNull };
 }
 
-function candidates({ byKey, withNull }: SidesByKey, key: string): readonly number[] {
+function candidates({ byKey, withNull }: DisjunctsByKey, key: string): readonly number[] {
   return [...(byKey.get(key) ?? []), ...withNull];
 }
 
@@ -88,18 +88,18 @@ function sharedEqualities(sides: readonly Expression[]): {
   readonly shared: readonly Equality[];
   readonly isAll: boolean;
 } {
-  let shared = equalitiesOf(sides[0]!).filter((one, _, all) => about(one.subject, all) === one);
+  let shared = equalitiesOf(sides[0]!).filter((one, _, all) => equalityOn(one.subject, all) === one);
   let mostConditions = 0;
   for (const side of sides) {
     const own = equalitiesOf(side);
-    shared = shared.filter(({ subject }) => about(subject, own) !== undefined);
+    shared = shared.filter(({ subject }) => equalityOn(subject, own) !== undefined);
     if (shared.length === 0) break;
     mostConditions = Math.max(mostConditions, operandsOf('and', side).length);
   }
   return { shared, isAll: mostConditions === shared.length };
 }
 
-function about(subject: number, equalities: readonly Equality[]): Equality | undefined {
+function equalityOn(subject: number, equalities: readonly Equality[]): Equality | undefined {
   return equalities.find((equality) => equality.subject === subject);
 }
 

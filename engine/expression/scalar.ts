@@ -6,7 +6,7 @@
 import { binaryStringOf, bytesOfBinaryString } from '../encoding/text-bytes.ts';
 import type { Datum } from '../types/datum.ts';
 import { castTo } from './cast/implicit-cast.ts';
-import { castToTextWhole } from './cast/lossless-cast.ts';
+import { castToTextLossless } from './cast/lossless-cast.ts';
 import { aggregateCollations, type StringShape } from './collation-aggregation.ts';
 import { type CompiledNode, lift1, lift2, lift3, liftMany, liftNullary } from './compiled-node.ts';
 import type {
@@ -154,11 +154,11 @@ function resolveWithKinds(
       : { collation: options.collationConnection, coercibility: 4 };
   const converted = args.map((arg, i) =>
     followsFirst && kindOf(i) === 'text'
-      ? castToTextWhole(arg, shape.collation)
+      ? castToTextLossless(arg, shape.collation)
       : castTo(arg, kindOf(i), shape.collation),
   );
   const answer = typeof rule === 'function' ? rule({ args: converted, originals: args, ...shape, options }) : rule;
-  const { type, coercibility } = shapeOfAnswer(answer);
+  const { type, coercibility } = toResultShape(answer);
   return {
     kind: 'call',
     name,
@@ -168,7 +168,7 @@ function resolveWithKinds(
   };
 }
 
-function shapeOfAnswer(answer: ResultShape['type'] | ResultShape): ResultShape {
+function toResultShape(answer: ResultShape['type'] | ResultShape): ResultShape {
   return 'class' in answer ? { type: answer } : answer;
 }
 

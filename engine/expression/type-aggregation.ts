@@ -86,7 +86,7 @@ function realScale(types: readonly FieldType[]): number {
   return types.reduce((scale, type) => Math.max(scale, type.scale), 0);
 }
 
-function besideOthers(type: FieldType): FieldType {
+function yearAsSmallint(type: FieldType): FieldType {
   return type.name === 'year' ? { ...type, name: 'smallint', zerofill: false } : type;
 }
 
@@ -94,7 +94,7 @@ function widerInt(left: FieldType, right: FieldType): FieldType {
   if (left.class !== 'int') return widestDecimal([left, right]);
   if (left.name === 'bit' && right.name === 'bit') return left.length >= right.length ? left : right;
   // YEAR cannot hold the values of other integer types.
-  if ((left.name === 'year') !== (right.name === 'year')) return widerInt(besideOthers(left), besideOthers(right));
+  if ((left.name === 'year') !== (right.name === 'year')) return widerInt(yearAsSmallint(left), yearAsSmallint(right));
   const length = Math.max(left.length, right.length);
   if (left.unsigned === right.unsigned) {
     const wider = INT_WIDTHS.indexOf(left.name) >= INT_WIDTHS.indexOf(right.name) ? left : right;

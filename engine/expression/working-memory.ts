@@ -14,7 +14,7 @@ import type { CallExpression } from './expression.ts';
 /** Arguments up to this length, in characters or bytes, are never checked. */
 const SHORT_VALUE = 16_383;
 
-interface Need {
+interface MemoryCost {
   readonly functions: RegExp;
   /** The position of the argument. If it is absent, the rule applies to all arguments. */
   readonly argument?: number;
@@ -23,7 +23,7 @@ interface Need {
   readonly mark?: string;
 }
 
-const NEEDS: readonly Need[] = [
+const MEMORY_COSTS: readonly MemoryCost[] = [
   { functions: /^regexp/, argument: 1, bytes: 200 },
   { functions: /^like$/, argument: 1, bytes: 64 },
   { functions: /^(?:date|time)_format$/, argument: 1, bytes: 40 },
@@ -43,14 +43,14 @@ export function checkMemoryFor(memory: MemoryTracker, bytes: number): void {
 }
 
 /** Returns whether values of the type can be long enough to need a check. */
-export function needsRoom({ class: kind, length }: FieldType): boolean {
+export function needsMemoryCheck({ class: kind, length }: FieldType): boolean {
   return (kind === 'string' || kind === 'bytes') && (length < 0 || length > SHORT_VALUE);
 }
 
 /** Wraps the argument of function `name` at `position` with a memory check, if it needs one. */
-export function withRoomFor(name: string, position: number, argument: CompiledNode): CompiledNode {
-  if (!needsRoom(argument.type)) return argument;
-  const need = NEEDS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
+export function withMemoryCheck(name: string, position: number, argument: CompiledNode): CompiledNode {
+  if (!needsMemoryCheck(argument.type)) return argument;
+  const need = MEMORY_COSTS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
   if (need === undefined) return argument;
   return lift1({ type: argument.type, pure: true }, argument, (context, value: string | Uint8Array): Datum => {
     if (value.length > SHORT_VALUE) checkMemoryFor(context.memory, need.bytes * countOf(need.mark, value));
@@ -59,7 +59,7 @@ export function withRoomFor(name: string, position: number, argument: CompiledNo
 }
 
 /** The functions whose result may consist of substrings of the first argument. */
-const CUTTING =
+const SUBSTRING_FUNCTIONS =
   /^(?:left|right|mid|substr|[lr]?trim|[lr]pad|insert|replace|regexp_(?:substr|replace)|extractvalue|json_(?:unquote|value)|cast to length)/;
 
 /** A string of at most this many characters takes about as much memory as a substring is charged anyway. */
@@ -69,8 +69,8 @@ const SHORT_PARENT = 64;
  * Copies the result of a substring function. A V8 substring keeps its whole parent alive, but the operators that retain
  * values, such as sorts, joins and aggregations, account for it only by its own length.
  */
-export function withOwnText({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
-  if (result.type.class !== 'string' || text === undefined || !CUTTING.test(name)) return result;
+export function withDetachedString({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
+  if (result.type.class !== 'string' || text === undefined || !SUBSTRING_FUNCTIONS.test(name)) return result;
   const { class: kind, length } = text.type;
   if (kind !== 'json' && length >= 0 && length <= SHORT_PARENT) return result;
   const traits = { type: result.type, pure: true, quiet: true };

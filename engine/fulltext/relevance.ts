@@ -89,15 +89,15 @@ interface Found {
 }
 
 export class Relevance {
-  readonly #figures: SearchStatistics;
+  readonly #statistics: SearchStatistics;
 
   constructor(figures: SearchStatistics) {
-    this.#figures = figures;
+    this.#statistics = figures;
   }
 
   /** Returns the relevance, or 0 if the row does not match. */
   of(row: SearchedRow): number {
-    const found = findAll(this.#figures.nodes, row);
+    const found = findAll(this.#statistics.nodes, row);
     if (!found.isFound) return 0;
     let rank = Math.fround(found.shift);
     for (const [name, count] of found.words) rank = Math.fround(rank + Math.fround(count * this.#weight(name)));
@@ -105,7 +105,7 @@ export class Relevance {
   }
 
   #weight(name: string): number {
-    const { documents, counts } = this.#figures;
+    const { documents, counts } = this.#statistics;
     const having = counts[name] ?? 0;
     if (having === 0) return 0;
     const rarity = having === documents ? Math.log10(1.0001) : Math.log10(documents / having);
@@ -163,17 +163,17 @@ function find(node: SearchNode, row: SearchedRow): Found {
   }
 }
 
-const MAX_KEPT = 8;
-const kept = new LruCache<string, { readonly relevance: Relevance; readonly words: Words }>(MAX_KEPT);
+const MAX_CACHED = 8;
+const relevanceCache = new LruCache<string, { readonly relevance: Relevance; readonly words: Words }>(MAX_CACHED);
 
 /** Decodes the statistics from their parameter string. Recent ones are cached. */
 export function relevanceOf(text: string): { readonly relevance: Relevance; readonly words: Words } {
-  let found = kept.get(text);
+  let found = relevanceCache.get(text);
   if (found === undefined) {
     const figures = JSON.parse(text) as SearchStatistics;
     const collation = findCollation(figures.collation) ?? defaultCollation;
     found = { relevance: new Relevance(figures), words: wordsOf(collation, figures.parser, figures.hasStopwords) };
-    kept.set(text, found);
+    relevanceCache.set(text, found);
   }
   return found;
 }

@@ -22,7 +22,7 @@ export const STOPWORDS: readonly string[] =
 const stopwords: ReadonlySet<string> = new Set(STOPWORDS);
 
 const WORD = /[\p{L}\p{M}\p{N}_]+/gu;
-const KEYS_KEPT = 20_000;
+const MAX_CACHED_KEYS = 20_000;
 
 /** The tokenizer for one collation and parser. */
 export class Words {
@@ -61,7 +61,7 @@ export class Words {
     if (key !== undefined) return key;
     key = '';
     for (const character of this.#keepsCase ? word : word.toLowerCase()) key += this.#characterKey(character);
-    if (this.#keys.size >= KEYS_KEPT) this.#keys.clear();
+    if (this.#keys.size >= MAX_CACHED_KEYS) this.#keys.clear();
     this.#keys.set(word, key);
     return key;
   }

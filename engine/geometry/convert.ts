@@ -1,7 +1,7 @@
 /** Converts a shape to another geometry type, and between WGS 84 and Web Mercator. */
 
 import { signedArea } from './measure.ts';
-import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
+import { isWellFormed, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
 
 /** Returns the most specific collection type that can hold the parts. */
 export function collected(parts: readonly Shape[]): Shape {
@@ -18,7 +18,7 @@ const line = (points: readonly Position[]): Shape => ({ kind: 'linestring', poin
  */
 export function asKind(shape: Shape, kind: ShapeKind): Shape | undefined {
   const made = shape.kind === kind ? shape : converted(shape, kind);
-  return made?.kind === kind && isWhole(made) ? made : undefined;
+  return made?.kind === kind && isWellFormed(made) ? made : undefined;
 }
 
 function converted(shape: Shape, kind: ShapeKind): Shape | undefined {

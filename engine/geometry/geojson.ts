@@ -1,7 +1,7 @@
 /** Reads and writes GeoJSON (RFC 7946). The longitude always comes first, regardless of the reference system. */
 
 import type { JsonNode } from '../types/json.ts';
-import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
+import { isWellFormed, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
 
 const NAMES: Readonly<Record<ShapeKind, string>> = {
   point: 'Point',
@@ -56,7 +56,7 @@ export function readGeoJson(node: JsonNode | undefined, depth = 0): Shape | unde
   if (kind === undefined) return undefined;
   if (kind !== 'geomcollection') {
     const shape = shapeOf(kind, node.get('coordinates'));
-    return shape !== undefined && isWhole(shape) ? shape : undefined;
+    return shape !== undefined && isWellFormed(shape) ? shape : undefined;
   }
   const members = node.get(type === 'featurecollection' ? 'features' : 'geometries');
   const parts = Array.isArray(members) ? members.map((member) => readGeoJson(member, depth + 1)) : undefined;

@@ -43,7 +43,7 @@ export const PART_KINDS: Readonly<Partial<Record<ShapeKind, ShapeKind>>> = {
  * Returns whether a shape is well formed, though not necessarily valid. Rings are closed and have at least four points,
  * lines at least two, and only geometry collections may be empty.
  */
-export function isWhole(shape: Shape): boolean {
+export function isWellFormed(shape: Shape): boolean {
   switch (shape.kind) {
     case 'point':
       return shape.at.every(Number.isFinite);
@@ -52,7 +52,7 @@ export function isWhole(shape: Shape): boolean {
     case 'polygon':
       return shape.rings.length > 0 && shape.rings.every(isRing);
     default:
-      return (shape.kind === 'geomcollection' || shape.parts.length > 0) && shape.parts.every(isWhole);
+      return (shape.kind === 'geomcollection' || shape.parts.length > 0) && shape.parts.every(isWellFormed);
   }
 }
 

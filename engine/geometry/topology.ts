@@ -18,25 +18,25 @@ import DouglasPeuckerSimplifier from 'jsts/org/locationtech/jts/simplify/Douglas
 import { type Position, positionsOf, SHAPE_KINDS, type Shape } from './shape.ts';
 
 /** The part of a JSTS geometry that this file uses. */
-interface Foreign {
+interface JstsGeometry {
   getGeometryType(): string;
   getNumGeometries(): number;
-  getGeometryN(index: number): Foreign;
+  getGeometryN(index: number): JstsGeometry;
   getCoordinates(): readonly { readonly x: number; readonly y: number }[];
-  getExteriorRing(): Foreign;
+  getExteriorRing(): JstsGeometry;
   getNumInteriorRing(): number;
-  getInteriorRingN(index: number): Foreign;
+  getInteriorRingN(index: number): JstsGeometry;
   isEmpty(): boolean;
 }
 
 const factory = new GeometryFactory();
 const coordinates = (points: readonly Position[]) => points.map(([x, y]) => new Coordinate(x, y));
 
-function foreign(shape: Shape): Foreign {
-  return made(shape) as unknown as Foreign;
+function toJsts(shape: Shape): JstsGeometry {
+  return buildJsts(shape) as unknown as JstsGeometry;
 }
 
-function made(shape: Shape): object {
+function buildJsts(shape: Shape): object {
   switch (shape.kind) {
     case 'point':
       return factory.createPoint(new Coordinate(shape.at[0], shape.at[1]));
@@ -47,17 +47,17 @@ function made(shape: Shape): object {
       return factory.createPolygon(shell, holes);
     }
     case 'multipoint':
-      return factory.createMultiPoint(shape.parts.map(foreign));
+      return factory.createMultiPoint(shape.parts.map(toJsts));
     case 'multilinestring':
-      return factory.createMultiLineString(shape.parts.map(foreign));
+      return factory.createMultiLineString(shape.parts.map(toJsts));
     case 'multipolygon':
-      return factory.createMultiPolygon(shape.parts.map(foreign));
+      return factory.createMultiPolygon(shape.parts.map(toJsts));
     case 'geomcollection':
-      return factory.createGeometryCollection(shape.parts.map(foreign));
+      return factory.createGeometryCollection(shape.parts.map(toJsts));
   }
 }
 
-const positions = (geometry: Foreign): Position[] => geometry.getCoordinates().map(({ x, y }) => [x, y]);
+const positions = (geometry: JstsGeometry): Position[] => geometry.getCoordinates().map(({ x, y }) => [x, y]);
 
 function area(ring: readonly Position[]): number {
   return ring.reduce((sum, [x, y], i) => {
@@ -67,22 +67,22 @@ function area(ring: readonly Position[]): number {
 }
 
 /** MySQL returns shells counterclockwise and holes clockwise. */
-function turned(ring: Position[], isShell: boolean): readonly Position[] {
+function orientRing(ring: Position[], isShell: boolean): readonly Position[] {
   return area(ring) > 0 === isShell ? ring : ring.reverse();
 }
 
-function own(geometry: Foreign): Shape {
+function fromJsts(geometry: JstsGeometry): Shape {
   const kind = geometry.getGeometryType().toLowerCase();
   if (geometry.isEmpty()) return { kind: 'geomcollection', parts: [] };
   if (kind === 'point') return { kind, at: positions(geometry)[0] as Position };
   if (kind === 'linestring' || kind === 'linearring') return { kind: 'linestring', points: positions(geometry) };
   if (kind === 'polygon') {
     const holes = Array.from({ length: geometry.getNumInteriorRing() }, (_, i) =>
-      turned(positions(geometry.getInteriorRingN(i)), false),
+      orientRing(positions(geometry.getInteriorRingN(i)), false),
     );
-    return { kind, rings: [turned(positions(geometry.getExteriorRing()), true), ...holes] };
+    return { kind, rings: [orientRing(positions(geometry.getExteriorRing()), true), ...holes] };
   }
-  const parts = Array.from({ length: geometry.getNumGeometries() }, (_, i) => own(geometry.getGeometryN(i)));
+  const parts = Array.from({ length: geometry.getNumGeometries() }, (_, i) => fromJsts(geometry.getGeometryN(i)));
   const known = SHAPE_KINDS.find((candidate) => candidate === kind) ?? 'geomcollection';
   return { kind: known, parts } as Shape;
 }
@@ -113,10 +113,10 @@ export function isRelated(relation: Relation, left: Shape, right: Shape): boolea
   }
 }
 
-function merged(shape: Shape): Foreign {
-  if (shape.kind !== 'geomcollection') return foreign(shape);
+function merged(shape: Shape): JstsGeometry {
+  if (shape.kind !== 'geomcollection') return toJsts(shape);
   const [first, ...rest] = shape.parts.map(merged);
-  if (first === undefined) return foreign({ kind: 'geomcollection', parts: [] });
+  if (first === undefined) return toJsts({ kind: 'geomcollection', parts: [] });
   return rest.reduce((whole, part) => SnapIfNeededOverlayOp.overlayOp(whole, part, OverlayOp.UNION), first);
 }
 
@@ -130,19 +130,19 @@ const OVERLAYS: Readonly<Record<Overlay, number>> = {
 };
 
 export function overlay(operation: Overlay, left: Shape, right: Shape): Shape {
-  const found = own(SnapIfNeededOverlayOp.overlayOp(merged(left), merged(right), OVERLAYS[operation]));
+  const found = fromJsts(SnapIfNeededOverlayOp.overlayOp(merged(left), merged(right), OVERLAYS[operation]));
   const given = new Set([left, right].flatMap(positionsOf).map(String));
   return fromNewCorner(found, (at) => !given.has(String(at)));
 }
 
 /** Rotates each ring to begin where the two outlines cross, as in MySQL. */
 function fromNewCorner(shape: Shape, isNew: (at: Position) => boolean): Shape {
-  if (shape.kind === 'polygon') return { kind: 'polygon', rings: shape.rings.map((ring) => begunAt(ring, isNew)) };
+  if (shape.kind === 'polygon') return { kind: 'polygon', rings: shape.rings.map((ring) => rotateRing(ring, isNew)) };
   if (!('parts' in shape)) return shape;
   return { ...shape, parts: shape.parts.map((part) => fromNewCorner(part, isNew)) };
 }
 
-function begunAt(ring: readonly Position[], isNew: (at: Position) => boolean): readonly Position[] {
+function rotateRing(ring: readonly Position[], isNew: (at: Position) => boolean): readonly Position[] {
   const corners = ring.slice(1);
   const [first] = corners.filter(isNew).sort(([x1, y1], [x2, y2]) => x1 - x2 || y1 - y2);
   if (first === undefined) return ring;
@@ -151,29 +151,29 @@ function begunAt(ring: readonly Position[], isNew: (at: Position) => boolean): r
 }
 
 export function buffer(shape: Shape, distance: number): Shape {
-  return own(BufferOp.bufferOp(foreign(shape), distance));
+  return fromJsts(BufferOp.bufferOp(toJsts(shape), distance));
 }
 
 export function convexHull(shape: Shape): Shape {
-  return own(new ConvexHull(foreign(shape)).getConvexHull());
+  return fromJsts(new ConvexHull(toJsts(shape)).getConvexHull());
 }
 
 export function simplify(shape: Shape, distance: number): Shape {
-  return own(DouglasPeuckerSimplifier.simplify(foreign(shape), distance));
+  return fromJsts(DouglasPeuckerSimplifier.simplify(toJsts(shape), distance));
 }
 
 export function distanceBetween(left: Shape, right: Shape): number {
-  return DistanceOp.distance(foreign(left), foreign(right));
+  return DistanceOp.distance(toJsts(left), toJsts(right));
 }
 
 export function hausdorffDistance(left: Shape, right: Shape): number {
-  return DiscreteHausdorffDistance.distance(foreign(left), foreign(right));
+  return DiscreteHausdorffDistance.distance(toJsts(left), toJsts(right));
 }
 
 export function isSimple(shape: Shape): boolean {
-  return new IsSimpleOp(foreign(shape)).isSimple();
+  return new IsSimpleOp(toJsts(shape)).isSimple();
 }
 
 export function isValid(shape: Shape): boolean {
-  return new IsValidOp(foreign(shape)).isValid();
+  return new IsValidOp(toJsts(shape)).isValid();
 }

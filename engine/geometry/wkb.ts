@@ -3,7 +3,7 @@
  * followed by little-endian WKB.
  */
 
-import { type Geometry, isWhole, PART_KINDS, type Position, SHAPE_KINDS, type Shape } from './shape.ts';
+import { type Geometry, isWellFormed, PART_KINDS, type Position, SHAPE_KINDS, type Shape } from './shape.ts';
 
 const MAX_DEPTH = 256;
 const POSITION_BYTES = 16;
@@ -13,7 +13,7 @@ const SRID_BYTES = 4;
 export function readWkb(bytes: Uint8Array): Shape | undefined {
   const reader = new WkbReader(bytes);
   const shape = reader.shape(0);
-  return shape !== undefined && reader.isAtEnd && isWhole(shape) ? shape : undefined;
+  return shape !== undefined && reader.isAtEnd && isWellFormed(shape) ? shape : undefined;
 }
 
 export function readGeometry(bytes: Uint8Array): Geometry | undefined {
@@ -45,12 +45,12 @@ class WkbReader {
     return this.#at === this.#view.byteLength;
   }
 
-  #left(bytes: number): boolean {
+  #hasRemaining(bytes: number): boolean {
     return this.#view.byteLength - this.#at >= bytes;
   }
 
   shape(depth: number): Shape | undefined {
-    if (!this.#left(5) || depth > MAX_DEPTH) return undefined;
+    if (!this.#hasRemaining(5) || depth > MAX_DEPTH) return undefined;
     const order = this.#view.getUint8(this.#at);
     if (order > 1) return undefined;
     const isLittle = order === 1;
@@ -92,10 +92,10 @@ class WkbReader {
 
   /** Reads a count. Returns undefined if the remaining input cannot hold that many items of at least `bytes` each. */
   #count(isLittle: boolean, bytes: number): number | undefined {
-    if (!this.#left(4)) return undefined;
+    if (!this.#hasRemaining(4)) return undefined;
     const count = this.#view.getUint32(this.#at, isLittle);
     this.#at += 4;
-    return this.#left(count * bytes) ? count : undefined;
+    return this.#hasRemaining(count * bytes) ? count : undefined;
   }
 
   #counted(isLittle: boolean): readonly Position[] | undefined {
@@ -104,7 +104,7 @@ class WkbReader {
   }
 
   #positions(count: number, isLittle: boolean): readonly Position[] | undefined {
-    if (!this.#left(count * POSITION_BYTES)) return undefined;
+    if (!this.#hasRemaining(count * POSITION_BYTES)) return undefined;
     const positions: Position[] = [];
     for (let i = 0; i < count; i++, this.#at += POSITION_BYTES)
       positions.push([this.#view.getFloat64(this.#at, isLittle), this.#view.getFloat64(this.#at + 8, isLittle)]);

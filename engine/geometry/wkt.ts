@@ -1,7 +1,7 @@
 /** Reads and writes well-known text (WKT) as MySQL does. Coordinates keep the order that they have in the text. */
 
 import { doubleText } from '../types/number-text.ts';
-import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
+import { isWellFormed, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
 
 const MAX_DEPTH = 256;
 const TOKEN = /\s*([a-z]+|[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|[(),])/iy;
@@ -20,7 +20,7 @@ const NAMES: Readonly<Record<string, ShapeKind>> = {
 export function readWkt(text: string): Shape | undefined {
   const reader = new WktReader(text);
   const shape = reader.shape(0);
-  return shape !== undefined && reader.isAtEnd && isWhole(shape) ? shape : undefined;
+  return shape !== undefined && reader.isAtEnd && isWellFormed(shape) ? shape : undefined;
 }
 
 class WktReader {

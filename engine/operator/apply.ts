@@ -78,33 +78,33 @@ export class Apply implements Operator {
   #prefetchedEnd = 0;
   #overflow: Batch | null = null;
   /** The result of the last run and its parameter values, for the kinds with one result per outer row. */
-  #answer: Datum | undefined;
-  #answeredFor: readonly Datum[] = [];
+  #cachedResult: Datum | undefined;
+  #cachedResultKey: readonly Datum[] = [];
   #warningsBefore = 0;
   #open: OpenRun | undefined;
   /** A batch is returned as soon as it has this many rows. */
-  #wanted: number;
+  #targetBatchRows: number;
 
   constructor(outer: Operator, options: ApplyOptions, context: EvaluationContext) {
     this.#outer = outer;
     this.#options = options;
     this.#context = context;
     this.output = outputOf(outer.output, options);
-    this.#wanted = Math.max(1, Math.min(MAX_BATCH_ROWS, options.expectedRows ?? MAX_BATCH_ROWS));
+    this.#targetBatchRows = Math.max(1, Math.min(MAX_BATCH_ROWS, options.expectedRows ?? MAX_BATCH_ROWS));
   }
 
   open(): ValueOrPromise<void> {
     this.#batch = null;
     this.#overflow = null;
-    this.#answer = undefined;
+    this.#cachedResult = undefined;
     return this.#outer.open();
   }
 
   async next(): Promise<Batch | null> {
     if (this.#overflow !== null) return this.#takeOverflow(this.#overflow);
     const result = new RowStore(this.output);
-    const wanted = this.#options.isSequential === true ? 1 : this.#wanted;
-    this.#wanted = Math.min(MAX_BATCH_ROWS, 2 * this.#wanted);
+    const wanted = this.#options.isSequential === true ? 1 : this.#targetBatchRows;
+    this.#targetBatchRows = Math.min(MAX_BATCH_ROWS, 2 * this.#targetBatchRows);
     while (result.length < wanted) {
       if (this.#open !== undefined) {
         await this.#combine(this.#open, result, wanted);
@@ -144,8 +144,8 @@ export class Apply implements Operator {
       this.#addEmpty(outer, result);
       return;
     }
-    if (this.#answer !== undefined && this.#hasSameParameters(outer)) {
-      this.#add(outer, this.#answer, result);
+    if (this.#cachedResult !== undefined && this.#hasSameParameters(outer)) {
+      this.#add(outer, this.#cachedResult, result);
       return;
     }
     if (forget !== undefined) await forget();
@@ -170,17 +170,17 @@ export class Apply implements Operator {
 
   /** Returns whether the row has the same parameter values as the last run, as consecutive rows often do. */
   #hasSameParameters(outer: readonly Datum[]): boolean {
-    return this.#options.bindings.every(({ column }, i) => outer[column] === this.#answeredFor[i]);
+    return this.#options.bindings.every(({ column }, i) => outer[column] === this.#cachedResultKey[i]);
   }
 
   async #consume(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
     const { kind, warnings, bindings } = this.#options;
     if (kind === 'any') return this.#any(inner, outer, result);
     const answer = kind === 'scalar' ? await scalarOf(inner) : (await inner.next()) === null ? 0 : 1;
-    this.#answer = undefined;
+    this.#cachedResult = undefined;
     if (warnings !== undefined && warnings() === this.#warningsBefore) {
-      this.#answer = answer;
-      this.#answeredFor = bindings.map(({ column }) => outer[column]!);
+      this.#cachedResult = answer;
+      this.#cachedResultKey = bindings.map(({ column }) => outer[column]!);
     }
     this.#add(outer, answer, result);
   }

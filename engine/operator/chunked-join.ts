@@ -30,7 +30,7 @@ export class ChunkedJoin implements Operator {
   /** For each left row, whether it has matched and whether a comparison was unknown. */
   #matched = new Flags();
   #unknown = new Flags();
-  #charged = 0;
+  #trackedBytes = 0;
 
   constructor(
     left: BlockReader,
@@ -100,7 +100,7 @@ export class ChunkedJoin implements Operator {
         if (asksUnknown) markUnknown(probe, this.#unknown.slice(start, batch.length));
       }
       start += batch.length;
-      this.#charge();
+      this.#trackMemory();
     }
   }
 
@@ -118,10 +118,10 @@ export class ChunkedJoin implements Operator {
     return this.#context.yieldIfDue?.();
   }
 
-  #charge(): void {
+  #trackMemory(): void {
     const bytes = this.#matched.bytes + this.#unknown.bytes;
-    this.#context.memory.consume(bytes - this.#charged);
-    this.#charged = bytes;
+    this.#context.memory.consume(bytes - this.#trackedBytes);
+    this.#trackedBytes = bytes;
   }
 
   /** Emits the output that depends on all chunks, such as unmatched left rows. */
@@ -135,7 +135,8 @@ export class ChunkedJoin implements Operator {
       const matched = this.#matched.slice(start, batch.length);
       const unknown = this.#unknown.slice(start, batch.length);
       start += batch.length;
-      const answer = kind === 'mark' ? this.#marked(batch, matched, unknown) : this.#chosen(batch, matched, unknown);
+      const answer =
+        kind === 'mark' ? this.#marked(batch, matched, unknown) : this.#selectOutputRows(batch, matched, unknown);
       if (answer.length > 0) yield answer;
     }
   }
@@ -146,7 +147,7 @@ export class ChunkedJoin implements Operator {
     return { length: batch.length, columns: [...batch.columns, plainVector(this.output.at(-1)!, marks)] };
   }
 
-  #chosen(batch: Batch, matched: Uint8Array, unknown: Uint8Array): Batch {
+  #selectOutputRows(batch: Batch, matched: Uint8Array, unknown: Uint8Array): Batch {
     const { kind } = this.#options;
     const wanted = kind === 'semi' ? 1 : 0;
     const rows: number[] = [];
@@ -161,8 +162,8 @@ export class ChunkedJoin implements Operator {
     this.#table?.release();
     this.#table = undefined;
     this.#batches = undefined;
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#trackedBytes);
+    this.#trackedBytes = 0;
   }
 }
 

@@ -21,17 +21,17 @@ export class Distinct implements Operator {
   readonly #input: Operator;
   readonly #columns: readonly CompiledExpression[];
   readonly #context: EvaluationContext;
-  readonly #level: number;
+  readonly #spillLevel: number;
   #seen: Grouping;
-  #overflow: HashSpill | undefined;
-  #charged = 0;
+  #spill: HashSpill | undefined;
+  #trackedBytes = 0;
 
   constructor(input: Operator, context: EvaluationContext, level = 0) {
     this.output = input.output;
     this.#input = input;
     this.#columns = columnExpressions(input.output);
     this.#context = context;
-    this.#level = level;
+    this.#spillLevel = level;
     this.#seen = new Grouping(this.#columns, false);
   }
 
@@ -40,47 +40,47 @@ export class Distinct implements Operator {
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#overflow?.isFinished === true) return this.#overflow.next();
-    return pull(this.#input, this.#context, (batch) => (batch === null ? this.#end() : this.#fresh(batch)));
+    if (this.#spill?.isFinished === true) return this.#spill.next();
+    return pull(this.#input, this.#context, (batch) => (batch === null ? this.#end() : this.#unseenRows(batch)));
   }
 
-  #fresh(batch: Batch): ValueOrPromise<Batch | undefined> {
-    if (this.#overflow !== undefined) {
+  #unseenRows(batch: Batch): ValueOrPromise<Batch | undefined> {
+    if (this.#spill !== undefined) {
       const groups = this.#seen.assign(batch, this.#context);
-      return chain(this.#overflow.add(batch, groups), () => undefined);
+      return chain(this.#spill.add(batch, groups), () => undefined);
     }
     const rows = this.#seen.newRows(batch, this.#context);
-    this.#charge();
+    this.#trackMemory();
     if (rows.length === 0) return undefined;
     return rows.length === batch.length ? batch : gatherBatch(batch, rows);
   }
 
-  #charge(): void {
+  #trackMemory(): void {
     const { bytes } = this.#seen;
-    this.#context.memory.consume(bytes - this.#charged);
-    this.#charged = bytes;
+    this.#context.memory.consume(bytes - this.#trackedBytes);
+    this.#trackedBytes = bytes;
     if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
     this.#seen.close();
-    this.#overflow = new HashSpill(this.#context, this.#level, { types: this.output, keys: this.#columns });
+    this.#spill = new HashSpill(this.#context, this.#spillLevel, { types: this.output, keys: this.#columns });
   }
 
   #end(): ValueOrPromise<Batch | null> {
-    if (this.#overflow === undefined) return null;
-    this.#forget();
-    this.#overflow.finish((part) => new Distinct(part, this.#context, this.#level + 1));
-    return this.#overflow.next();
+    if (this.#spill === undefined) return null;
+    this.#clearSeen();
+    this.#spill.finish((part) => new Distinct(part, this.#context, this.#spillLevel + 1));
+    return this.#spill.next();
   }
 
-  #forget(): void {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+  #clearSeen(): void {
+    this.#context.memory.release(this.#trackedBytes);
+    this.#trackedBytes = 0;
     this.#seen = new Grouping(this.#columns, false);
   }
 
   #release(): ValueOrPromise<void> {
-    this.#forget();
-    const overflow = this.#overflow;
-    this.#overflow = undefined;
+    this.#clearSeen();
+    const overflow = this.#spill;
+    this.#spill = undefined;
     return overflow?.close();
   }
 

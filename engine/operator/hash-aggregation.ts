@@ -50,14 +50,14 @@ export class HashAggregation implements Operator {
   readonly #groupBy: readonly CompiledExpression[];
   readonly #aggregates: readonly CompiledAggregate[];
   readonly #context: EvaluationContext;
-  readonly #level: number;
+  readonly #spillLevel: number;
   #grouping: Grouping;
   #accumulators: readonly Accumulator[] = [];
-  #overflow: HashSpill | undefined;
+  #spill: HashSpill | undefined;
   /** The spill state of the DISTINCT aggregates. */
   #distinctSpills: readonly DistinctSpill[] = [];
   #position: number | undefined;
-  #charged = 0;
+  #trackedBytes = 0;
 
   constructor(
     input: Operator,
@@ -71,7 +71,7 @@ export class HashAggregation implements Operator {
     this.#groupBy = groupBy;
     this.#aggregates = aggregates;
     this.#context = context;
-    this.#level = level;
+    this.#spillLevel = level;
     this.#grouping = new Grouping(groupBy);
   }
 
@@ -108,23 +108,23 @@ export class HashAggregation implements Operator {
     }
     const followed = forEachSequentially(this.#distinctSpills, (spill) => spill.follow(batch));
     if (isOneGroup) return followed;
-    if (this.#overflow === undefined) this.#charge();
-    else return chain(followed, () => this.#overflow?.add(batch, groups));
+    if (this.#spill === undefined) this.#trackMemory();
+    else return chain(followed, () => this.#spill?.add(batch, groups));
     return followed;
   }
 
-  #charge(): void {
+  #trackMemory(): void {
     const bytes = this.#grouping.bytes + this.#grouping.count * this.#accumulators.length * STATE_BYTES;
-    if (bytes > this.#charged) {
-      this.#context.memory.consume(bytes - this.#charged);
-      this.#charged = bytes;
+    if (bytes > this.#trackedBytes) {
+      this.#context.memory.consume(bytes - this.#trackedBytes);
+      this.#trackedBytes = bytes;
     }
-    if (this.#context.spill?.isDue('table', bytes + this.#heldBytes(), 0) !== true) return;
+    if (this.#context.spill?.isDue('table', bytes + this.#memoryBytes(), 0) !== true) return;
     this.#grouping.close();
-    this.#overflow = new HashSpill(this.#context, this.#level, { types: this.#input.output, keys: this.#groupBy });
+    this.#spill = new HashSpill(this.#context, this.#spillLevel, { types: this.#input.output, keys: this.#groupBy });
   }
 
-  #heldBytes(): number {
+  #memoryBytes(): number {
     let bytes = 0;
     for (const { heldBytes } of this.#accumulators) bytes += heldBytes ?? 0;
     return bytes;
@@ -150,29 +150,29 @@ export class HashAggregation implements Operator {
 
   /** Returns the groups of the spilled rows. */
   #emitRest(): ValueOrPromise<Batch | null> {
-    const overflow = this.#overflow;
+    const overflow = this.#spill;
     if (overflow === undefined) return null;
     if (!overflow.isFinished) {
-      this.#forget();
+      this.#clearGroups();
       this.#position = 0;
       overflow.finish(
-        (part) => new HashAggregation(part, this.#groupBy, this.#aggregates, this.#context, this.#level + 1),
+        (part) => new HashAggregation(part, this.#groupBy, this.#aggregates, this.#context, this.#spillLevel + 1),
       );
     }
     return overflow.next();
   }
 
-  #forget(): void {
-    this.#context.memory.release(this.#charged + this.#heldBytes());
-    this.#charged = 0;
+  #clearGroups(): void {
+    this.#context.memory.release(this.#trackedBytes + this.#memoryBytes());
+    this.#trackedBytes = 0;
     this.#accumulators = [];
     this.#grouping = new Grouping(this.#groupBy);
   }
 
   #release(): ValueOrPromise<void> {
-    this.#forget();
-    const overflow = this.#overflow;
-    this.#overflow = undefined;
+    this.#clearGroups();
+    const overflow = this.#spill;
+    this.#spill = undefined;
     const distinctSpills = this.#distinctSpills;
     this.#distinctSpills = [];
     return chain(

@@ -88,11 +88,11 @@ export class HashJoin implements Operator {
     if (this.#isBuilt) return this.#overflow === undefined ? this.#pull(this.#table!) : this.#overflow.next();
     const table = new JoinTable(this.#right.output, this.#options, this.#context);
     this.#table = table;
-    const built = drain(this.#right, this.#context, (batch) => this.#keep(batch, table));
-    return chain(built, () => chain(this.#meet(), () => this.next()));
+    const built = drain(this.#right, this.#context, (batch) => this.#addBuildRows(batch, table));
+    return chain(built, () => chain(this.#partitionProbeSide(), () => this.next()));
   }
 
-  #keep(batch: Batch, table: JoinTable): ValueOrPromise<void> {
+  #addBuildRows(batch: Batch, table: JoinTable): ValueOrPromise<void> {
     if (this.#overflow !== undefined) return this.#overflow.inputs[RIGHT]!.add(batch);
     const bytes = batchBytes(batch);
     if (this.#context.spill?.isDue('join', table.bytes, bytes) !== true) {
@@ -122,7 +122,7 @@ export class HashJoin implements Operator {
   }
 
   /** A spilled join must partition the whole left side too before it can return rows. */
-  #meet(): ValueOrPromise<void> {
+  #partitionProbeSide(): ValueOrPromise<void> {
     const overflow = this.#overflow;
     const met = overflow && drain(this.#left, this.#context, (batch) => overflow.inputs[LEFT]!.add(batch));
     return chain(met, () => {

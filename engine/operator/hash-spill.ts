@@ -18,7 +18,7 @@ export class HashSpill {
   /** All inputs are partitioned alike, so equal keys land in corresponding partitions. */
   readonly inputs: readonly Partitions[];
   /** The operators of the partitions that have not been reached. Undefined until the input has ended. */
-  #waiting: Operator[] | undefined;
+  #pendingPartitions: Operator[] | undefined;
   #current: Operator | undefined;
 
   /** The context must have spill space. */
@@ -38,20 +38,20 @@ export class HashSpill {
   /** Called at the end of the inputs. `make` creates the operator for a partition in which the first input has rows. */
   finish(make: (...parts: BlockReader[]) => Operator): void {
     const readers = this.inputs.map((input) => input.finish());
-    this.#waiting = readers[0]!.flatMap(({ isEmpty }, at) =>
+    this.#pendingPartitions = readers[0]!.flatMap(({ isEmpty }, at) =>
       isEmpty ? [] : make(...readers.map((parts) => parts[at]!)),
     );
   }
 
   get isFinished(): boolean {
-    return this.#waiting !== undefined;
+    return this.#pendingPartitions !== undefined;
   }
 
   /** Returns the output of the partitions. Each operator is opened when it is reached, and closed when it is exhausted. */
   next(): ValueOrPromise<Batch | null> {
     const current = this.#current;
     if (current === undefined) {
-      this.#current = this.#waiting?.shift();
+      this.#current = this.#pendingPartitions?.shift();
       return this.#current === undefined ? null : chain(this.#current.open(), () => this.next());
     }
     return chain(current.next(), (batch) => batch ?? chain(this.#closeCurrent(), () => this.next()));
@@ -64,7 +64,7 @@ export class HashSpill {
   }
 
   close(): ValueOrPromise<void> {
-    this.#waiting = [];
+    this.#pendingPartitions = [];
     return chain(this.#closeCurrent(), () => this.#file.close());
   }
 }

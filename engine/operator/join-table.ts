@@ -37,10 +37,10 @@ export class JoinTable {
   readonly #heads: number[] = [];
   readonly #tails: number[] = [];
   /** The next row with the same key, or −1 at the end of the chain. */
-  #following = new Int32Array(64);
+  #nextInChain = new Int32Array(64);
   /** The rows with a NULL key part and their keys, for the null-aware kinds. */
   readonly #nullRows: NullRow[] = [];
-  #charged = 0;
+  #chargedBytes = 0;
 
   constructor(types: readonly FieldType[], options: JoinOptions, context: EvaluationContext) {
     this.#store = new RowStore(types);
@@ -57,7 +57,7 @@ export class JoinTable {
   }
 
   get bytes(): number {
-    return this.#charged;
+    return this.#chargedBytes;
   }
 
   /** `rowBytes` is the heap size of the batch. */
@@ -73,13 +73,13 @@ export class JoinTable {
       else this.#chain(keys[i]!, start + i);
     }
     const bytes = rowBytes + batch.length * CHAIN_BYTES + this.#keys.bytes - before;
-    this.#charged += bytes;
+    this.#chargedBytes += bytes;
     this.#context.memory.consume(bytes);
   }
 
   release(): void {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
   }
 
   /** Returns the rows from `start` up to `end`. */
@@ -88,10 +88,10 @@ export class JoinTable {
   }
 
   #reserve(rows: number): void {
-    if (rows <= this.#following.length) return;
-    const grown = new Int32Array(Math.max(rows, 2 * this.#following.length));
-    grown.set(this.#following);
-    this.#following = grown;
+    if (rows <= this.#nextInChain.length) return;
+    const grown = new Int32Array(Math.max(rows, 2 * this.#nextInChain.length));
+    grown.set(this.#nextInChain);
+    this.#nextInChain = grown;
   }
 
   #evaluate(keys: readonly CompiledExpression[], batch: Batch): (readonly Datum[])[] {
@@ -104,7 +104,7 @@ export class JoinTable {
   }
 
   #keepUnhashed(columns: readonly (readonly Datum[])[], index: number, row: number): void {
-    this.#following[row] = -1;
+    this.#nextInChain[row] = -1;
     if (this.#options.kind !== 'null-aware anti' && this.#options.kind !== 'mark') return;
     const parts = columns.map((values, c) =>
       values[index] === null ? null : this.#rightFunctions[c]!(values[index]!),
@@ -113,13 +113,13 @@ export class JoinTable {
   }
 
   #chain(key: number, row: number): void {
-    this.#following[row] = -1;
+    this.#nextInChain[row] = -1;
     while (this.#heads.length <= key) {
       this.#heads.push(-1);
       this.#tails.push(-1);
     }
     if (this.#heads[key] === -1) this.#heads[key] = row;
-    else this.#following[this.#tails[key]!] = row;
+    else this.#nextInChain[this.#tails[key]!] = row;
     this.#tails[key] = row;
   }
 
@@ -135,7 +135,7 @@ export class JoinTable {
   }
 
   following(row: number): number {
-    return this.#following[row]!;
+    return this.#nextInChain[row]!;
   }
 
   /** Like `gather`, but −1 stands for a row of NULLs. */
@@ -168,15 +168,15 @@ export class JoinTable {
     };
   }
 
-  #everything: readonly NullRow[] | undefined;
+  #allRowsCache: readonly NullRow[] | undefined;
 
   #allRows(): readonly NullRow[] {
-    if (this.#everything !== undefined) return this.#everything;
+    if (this.#allRowsCache !== undefined) return this.#allRowsCache;
     const columns = this.#evaluate(this.#options.rightKeys, this.#store.view());
-    this.#everything = Array.from({ length: this.#store.length }, (_, row) => ({
+    this.#allRowsCache = Array.from({ length: this.#store.length }, (_, row) => ({
       row,
       parts: columns.map((values, c) => (values[row] === null ? null : this.#rightFunctions[c]!(values[row]!))),
     }));
-    return this.#everything;
+    return this.#allRowsCache;
   }
 }

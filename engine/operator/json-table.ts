@@ -5,7 +5,7 @@
 
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { type JsonMember, type JsonMemberReader, jsonMemberReader } from '../expression/assignment/json-member.ts';
-import { strictly } from '../expression/derived-evaluation.ts';
+import { withStrictMode } from '../expression/derived-evaluation.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { type JsonPath, selectJson } from '../expression/json/json-path.ts';
 import { parseJsonText } from '../expression/json/parse-json.ts';
@@ -93,7 +93,7 @@ export class JsonTable implements Operator {
   open(): void {
     const root = documentOf(this.#document(), this.#context);
     this.#row = new Array<Datum>(this.output.length).fill(null);
-    this.#rows = root === undefined ? undefined : rowsOf(this.#table, root, this.#row, strictly(this.#context));
+    this.#rows = root === undefined ? undefined : rowsOf(this.#table, root, this.#row, withStrictMode(this.#context));
   }
 
   next(): Batch | null {

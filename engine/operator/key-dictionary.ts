@@ -3,7 +3,7 @@
  * type. NULL counts as a value.
  */
 
-import type { TextHead } from '../charset/abbreviated-keys.ts';
+import type { KeyAbbreviator } from '../charset/abbreviated-keys.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -14,8 +14,8 @@ import { NumberTable } from './number-table.ts';
 /** The estimated heap size of a Map entry. */
 const ENTRY_BYTES = 48;
 
-/** The capacity of the `#spellings` cache. If it fills up with a low hit rate, it is dropped. */
-const REMEMBERED_TEXTS = 16_384;
+/** The capacity of the `#numberByString` cache. If it fills up with a low hit rate, it is dropped. */
+const MAX_CACHED_STRINGS = 16_384;
 
 /** The maximum number of strings that are distinguished by their abbreviated keys alone. */
 const UNKEYED_TEXTS = 1024;
@@ -25,7 +25,7 @@ const UNKEYED_TEXTS = 1024;
  * needed until then.
  */
 interface UnkeyedTexts {
-  readonly headOf: TextHead;
+  readonly headOf: KeyAbbreviator;
   readonly heads: NumberTable;
   readonly texts: string[];
 }
@@ -36,9 +36,9 @@ export class KeyDictionary {
   readonly #numbers = new NumberTable();
   readonly #others = new Map<GroupKey | null, number>();
   /** A cache for strings that differ from their collation key, so that the key is not computed again. */
-  #spellings: Map<string, number> | undefined = new Map();
+  #numberByString: Map<string, number> | undefined = new Map();
   #unkeyed: UnkeyedTexts | undefined;
-  #repeated = 0;
+  #cacheHits = 0;
   #count = 0;
   #bytes = 0;
 
@@ -110,22 +110,22 @@ export class KeyDictionary {
   }
 
   #numberOfText(text: string, canGrow: boolean): number {
-    const known = this.#spellings?.get(text);
+    const known = this.#numberByString?.get(text);
     if (known !== undefined) {
-      this.#repeated++;
+      this.#cacheHits++;
       return known;
     }
     const key = this.#keyOf(text);
     const number = this.#numberOfOther(key, canGrow);
-    if (number >= 0 && key !== text) this.#remember(text, number);
+    if (number >= 0 && key !== text) this.#cacheString(text, number);
     return number;
   }
 
-  #remember(text: string, number: number): void {
-    if (this.#spellings === undefined) return;
-    if (this.#spellings.size < REMEMBERED_TEXTS) {
-      this.#spellings.set(text, number);
+  #cacheString(text: string, number: number): void {
+    if (this.#numberByString === undefined) return;
+    if (this.#numberByString.size < MAX_CACHED_STRINGS) {
+      this.#numberByString.set(text, number);
       this.#bytes += ENTRY_BYTES;
-    } else if (this.#repeated < REMEMBERED_TEXTS) this.#spellings = undefined;
+    } else if (this.#cacheHits < MAX_CACHED_STRINGS) this.#numberByString = undefined;
   }
 }

@@ -24,17 +24,17 @@ export interface KeyColumn {
 
 /** The maximum number of rows in one sort, so that a head and a row number fit into one double. */
 export const MAX_SORTED_ROWS = 65_536;
-const HEAD_LEVELS = 2 ** 53 / MAX_SORTED_ROWS;
+const SORT_PREFIX_LEVELS = 2 ** 53 / MAX_SORTED_ROWS;
 
 /** Below this count, a comparison sort is faster than radix sort. */
-const MIN_COUNTED_ROWS = 1024;
+const MIN_RADIX_SORT_ROWS = 1024;
 
 const SECONDS_PER_DAY = 86_400;
 const MICROS_PER_SECOND = 1_000_000;
 /** Powers of ten up to here are exact doubles. */
 const MAX_EXACT_SCALE = 22;
 const POWERS = Array.from({ length: MAX_EXACT_SCALE + 1 }, (_, i) => 10 ** i);
-const HEAD_BYTES = 6;
+const SORT_PREFIX_BYTES = 6;
 
 export class KeyOrder {
   readonly #keys: readonly KeyColumn[];
@@ -103,15 +103,15 @@ export class KeyOrder {
         fillTexts(heads, values as readonly (string | null)[], type.collation, from);
         break;
       case 'decimal':
-        fill(heads, values, (value) => decimalHead(value as Decimal));
+        fill(heads, values, (value) => decimalSortPrefix(value as Decimal));
         break;
       case 'datetime': {
-        const headOf = type.name === 'timestamp' ? timestampHead : dateTimeHead;
+        const headOf = type.name === 'timestamp' ? timestampSortPrefix : dateTimeSortPrefix;
         fill(heads, values, (value) => headOf(value as DateTime));
         break;
       }
       case 'bytes':
-        fill(heads, values, (value) => bytesHead(value as Uint8Array));
+        fill(heads, values, (value) => bytesSortPrefix(value as Uint8Array));
         break;
       case 'json':
         fill(heads, values, () => 0);
@@ -125,8 +125,8 @@ export class KeyOrder {
   sort(batch: Batch, heads: Float64Array): Uint32Array {
     assert(heads.length <= MAX_SORTED_ROWS, 'a sort run must not exceed MAX_SORTED_ROWS');
     const range = rangeOf(heads);
-    const packed = packHeads(heads, range);
-    if (packed.length < MIN_COUNTED_ROWS) packed.sort();
+    const packed = packSortPrefixes(heads, range);
+    if (packed.length < MIN_RADIX_SORT_ROWS) packed.sort();
     else radixSort(packed, MAX_SORTED_ROWS);
     const order = newUint32s(packed.length);
     for (let i = 0; i < order.length; i++) order[i] = packed[i]! - levelOf(packed[i]!) * MAX_SORTED_ROWS;
@@ -161,7 +161,7 @@ function levelOf(packed: number): number {
   return Math.floor(packed * (1 / MAX_SORTED_ROWS));
 }
 
-interface HeadRange {
+interface SortPrefixRange {
   readonly min: number;
   readonly max: number;
   /** Whether the heads are integers in a range small enough to be packed without loss. */
@@ -169,7 +169,7 @@ interface HeadRange {
 }
 
 /** Returns the range of the finite heads. */
-function rangeOf(heads: Float64Array): HeadRange {
+function rangeOf(heads: Float64Array): SortPrefixRange {
   let min = Number.POSITIVE_INFINITY;
   let max = Number.NEGATIVE_INFINITY;
   let areWhole = true;
@@ -180,16 +180,18 @@ function rangeOf(heads: Float64Array): HeadRange {
     if (head > max) max = head;
     if (head !== Math.floor(head)) areWhole = false;
   }
-  return min > max ? { min: 0, max: 0, isWhole: true } : { min, max, isWhole: areWhole && max - min < HEAD_LEVELS - 3 };
+  return min > max
+    ? { min: 0, max: 0, isWhole: true }
+    : { min, max, isWhole: areWhole && max - min < SORT_PREFIX_LEVELS - 3 };
 }
 
 /**
  * Packs each row into one double: its head, scaled to 37 bits between the minimum and the maximum, followed by its row
  * number.
  */
-function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float64Array {
+function packSortPrefixes(heads: Float64Array, { min, max, isWhole }: SortPrefixRange): Float64Array {
   const range = max - min;
-  const levels = HEAD_LEVELS - 3;
+  const levels = SORT_PREFIX_LEVELS - 3;
   // This is infinite if all heads are equal or nearly so, and 0 if their range overflows. The rows are then compared
   // individually.
   const stretch = levels / range;
@@ -198,7 +200,7 @@ function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float
   for (let i = 0; i < heads.length; i++) {
     const head = heads[i]!;
     let level = 0;
-    if (head === Number.POSITIVE_INFINITY) level = HEAD_LEVELS - 1;
+    if (head === Number.POSITIVE_INFINITY) level = SORT_PREFIX_LEVELS - 1;
     else if (head !== Number.NEGATIVE_INFINITY) level = factor === 0 ? 1 : Math.floor((head - min) * factor) + 1;
     packed[i] = level * MAX_SORTED_ROWS + i;
   }
@@ -242,25 +244,25 @@ function fillTexts(
   }
 }
 
-function decimalHead(value: Decimal): number {
+function decimalSortPrefix(value: Decimal): number {
   const { coefficient, scale } = value;
   return typeof coefficient === 'number' && scale <= MAX_EXACT_SCALE
     ? coefficient / POWERS[scale]!
     : Number(value.toString());
 }
 
-function dateTimeHead({ date, micros }: DateTime): number {
+function dateTimeSortPrefix({ date, micros }: DateTime): number {
   return date * SECONDS_PER_DAY + micros / MICROS_PER_SECOND;
 }
 
 /** The values of a repeated period tie with its end, and the comparator orders them. */
-function timestampHead(value: DateTime): number {
-  return dateTimeHead(value.repeatSeconds === 0 ? value : value.repeatEnd());
+function timestampSortPrefix(value: DateTime): number {
+  return dateTimeSortPrefix(value.repeatSeconds === 0 ? value : value.repeatEnd());
 }
 
-function bytesHead(value: Uint8Array): number {
+function bytesSortPrefix(value: Uint8Array): number {
   let head = 0;
-  for (let i = 0; i < HEAD_BYTES; i++) head = head * 257 + (i < value.length ? value[i]! + 1 : 0);
+  for (let i = 0; i < SORT_PREFIX_BYTES; i++) head = head * 257 + (i < value.length ? value[i]! + 1 : 0);
   return head;
 }
 

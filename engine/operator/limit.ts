@@ -28,9 +28,9 @@ export class Limit implements Operator {
   readonly #offset: number;
   readonly #found: FoundRows | undefined;
   #skip = 0;
-  #left = 0;
+  #remainingRows = 0;
   /** The number of rows after the limit. */
-  #beyond = 0;
+  #rowsPastLimit = 0;
 
   /** `count` may be Infinity. */
   constructor(
@@ -48,14 +48,14 @@ export class Limit implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    this.#beyond = 0;
+    this.#rowsPastLimit = 0;
     this.#skip = this.#offset;
-    this.#left = this.#count;
+    this.#remainingRows = this.#count;
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#left <= 0) return this.#countRest();
+    if (this.#remainingRows <= 0) return this.#countRest();
     return pull(this.#input, this.#context, (batch) => {
       if (batch === null) return null;
       if (this.#skip >= batch.length) {
@@ -63,10 +63,10 @@ export class Limit implements Operator {
         return undefined;
       }
       const start = this.#skip;
-      const end = Math.min(batch.length, start + this.#left);
+      const end = Math.min(batch.length, start + this.#remainingRows);
       this.#skip = 0;
-      this.#left -= end - start;
-      this.#beyond += batch.length - end;
+      this.#remainingRows -= end - start;
+      this.#rowsPastLimit += batch.length - end;
       return start === 0 && end === batch.length ? batch : sliceBatch(batch, start, end);
     });
   }
@@ -74,14 +74,14 @@ export class Limit implements Operator {
   #countRest(): ValueOrPromise<null> {
     if (this.#found?.countsAll !== true) return null;
     const counted = drain(this.#input, this.#context, (batch) => {
-      this.#beyond += batch.length;
+      this.#rowsPastLimit += batch.length;
     });
     return chain(counted, () => null);
   }
 
   close(): ValueOrPromise<void> {
-    const found = this.#offset - this.#skip + this.#count - this.#left;
-    this.#found?.note(this.#found.countsAll ? found + this.#beyond : found);
+    const found = this.#offset - this.#skip + this.#count - this.#remainingRows;
+    this.#found?.note(this.#found.countsAll ? found + this.#rowsPastLimit : found);
     return this.#input.close();
   }
 }

@@ -18,7 +18,7 @@ import type { Operator } from './operator.ts';
  */
 const ROW_BATCHES = { firstSize: 0, maxSize: 32, slices: 3 };
 
-export class Pace {
+export class TimeSlicer {
   readonly #context: EvaluationContext;
   readonly #batches = new BatchSizer(ROW_BATCHES);
   #sinceMicros = 0;
@@ -59,10 +59,10 @@ export class Pace {
 }
 
 /** An operator that splits its input into such small batches for its parent, preserving the order. */
-export class Paced implements Operator {
+export class TimeSlicedOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
-  readonly #pace: Pace;
+  readonly #slicer: TimeSlicer;
   /** The batch that is being split, and the position in it. */
   #rest: Batch | null = null;
   #start = 0;
@@ -70,7 +70,7 @@ export class Paced implements Operator {
   constructor(input: Operator, context: EvaluationContext) {
     this.output = input.output;
     this.#input = input;
-    this.#pace = new Pace(context);
+    this.#slicer = new TimeSlicer(context);
   }
 
   open(): ValueOrPromise<void> {
@@ -80,12 +80,12 @@ export class Paced implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     const rest = this.#rest;
-    if (rest !== null) return chain(this.#pace.pause(), () => this.#slice(rest, this.#start));
+    if (rest !== null) return chain(this.#slicer.pause(), () => this.#slice(rest, this.#start));
     return chain(this.#input.next(), (batch) => batch && this.#slice(batch, 0));
   }
 
   #slice(batch: Batch, start: number): Batch {
-    this.#start = Math.min(batch.length, start + this.#pace.nextRows());
+    this.#start = Math.min(batch.length, start + this.#slicer.nextRows());
     this.#rest = this.#start < batch.length ? batch : null;
     return sliceBatch(batch, start, this.#start);
   }

@@ -7,7 +7,7 @@ import type { Batch, Vector } from '../vector/batch.ts';
 import { gatherBatch, gatherValues, MAX_BATCH_ROWS, plainVector } from '../vector/row-store.ts';
 import type { JoinOptions } from './hash-join.ts';
 import type { JoinTable } from './join-table.ts';
-import { Pace } from './pace.ts';
+import { TimeSlicer } from './pace.ts';
 
 /** Works in steps of about MAX_BATCH_ROWS candidate pairs. */
 export class Probe {
@@ -20,7 +20,7 @@ export class Probe {
   /** Holds 1 for each left row that has matched. */
   readonly matched: Uint8Array;
   readonly #wantsPairs: boolean;
-  readonly #pace: Pace | undefined;
+  readonly #slicer: TimeSlicer | undefined;
   #row = 0;
   #chain: number;
   /** For a left join, the rows before this one have been emitted. */
@@ -43,13 +43,13 @@ export class Probe {
     this.#heads = table.probe(batch);
     this.matched = matched;
     this.#wantsPairs = options.kind === 'inner' || options.kind === 'left';
-    this.#pace = options.isPaced === true ? new Pace(context) : undefined;
+    this.#slicer = options.isPaced === true ? new TimeSlicer(context) : undefined;
     this.#chain = this.#heads[0] ?? -1;
   }
 
   /** Returns the output of one step, undefined if the step found no match, or null at the end. */
   next(): Batch | null | undefined {
-    if (this.#row < this.#batch.length) return this.#portion() ?? undefined;
+    if (this.#row < this.#batch.length) return this.#nextMatches() ?? undefined;
     if (this.#finished) return null;
     this.#finished = true;
     return this.#finish();
@@ -57,16 +57,16 @@ export class Probe {
 
   /** Runs one step without returning its matches. Returns true at the end. */
   settle(): boolean {
-    if (this.#row < this.#batch.length) this.#portion();
+    if (this.#row < this.#batch.length) this.#nextMatches();
     return this.#row >= this.#batch.length;
   }
 
   /** Collects and tests one step's candidate pairs. Returns the matching ones if the join kind outputs pairs. */
-  #portion(): Batch | null {
+  #nextMatches(): Batch | null {
     const lefts: number[] = [];
     const rights: number[] = [];
     const once = !this.#wantsPairs && this.#options.residual === undefined;
-    const pairs = this.#pace?.nextRows() ?? MAX_BATCH_ROWS;
+    const pairs = this.#slicer?.nextRows() ?? MAX_BATCH_ROWS;
     while (this.#row < this.#batch.length && lefts.length < pairs) {
       if (this.#chain < 0 || (!this.#wantsPairs && this.matched[this.#row] === 1)) {
         this.#row++;
@@ -146,7 +146,7 @@ export class Probe {
         return this.#rowsWhere((row) => this.matched[row] === 0 && !unknown(row));
       }
       case 'mark':
-        return this.#marked();
+        return this.#withMatchColumn();
     }
   }
 
@@ -157,7 +157,7 @@ export class Probe {
     return rows.length === this.#batch.length ? this.#batch : gatherBatch(this.#batch, rows);
   }
 
-  #marked(): Batch {
+  #withMatchColumn(): Batch {
     const unknown = this.unknowns();
     const marks = new Array<Datum>(this.#batch.length);
     for (let i = 0; i < marks.length; i++) marks[i] = this.matched[i] === 1 ? 1 : unknown(i) ? null : 0;

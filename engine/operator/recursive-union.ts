@@ -33,7 +33,7 @@ export class RecursiveUnion implements Operator {
   #collected: SpillableRowBuffer;
   #working: SpillableRowBuffer | undefined;
   #depth = 0;
-  #charged = 0;
+  #chargedBytes = 0;
 
   constructor(
     seed: Operator,
@@ -63,7 +63,7 @@ export class RecursiveUnion implements Operator {
       const batch = await this.#current.next();
       if (batch !== null) {
         this.#context.checkInterrupted();
-        const fresh = this.#options.distinct ? this.#fresh(batch) : batch;
+        const fresh = this.#options.distinct ? this.#unseenRows(batch) : batch;
         if (fresh === undefined) continue;
         await this.#collected.append(fresh);
         return sliceBatch(fresh, 0, fresh.length);
@@ -85,16 +85,16 @@ export class RecursiveUnion implements Operator {
     await this.#context.yieldIfDue?.();
   }
 
-  #fresh(batch: Batch): Batch | undefined {
+  #unseenRows(batch: Batch): Batch | undefined {
     const rows = this.#seen.newRows(batch, this.#context);
-    this.#context.memory.consume(this.#seen.bytes - this.#charged);
-    this.#charged = this.#seen.bytes;
+    this.#context.memory.consume(this.#seen.bytes - this.#chargedBytes);
+    this.#chargedBytes = this.#seen.bytes;
     return rows.length === 0 ? undefined : gatherBatch(batch, rows);
   }
 
   async close(): Promise<void> {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
     this.#seen = new Grouping(columnExpressions(this.output), false);
     await this.#working?.close();
     await this.#collected.close();

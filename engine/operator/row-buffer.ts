@@ -12,19 +12,19 @@ import { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
-export type HoldingContext = Pick<EvaluationContext, 'memory' | 'spill'>;
+export type BufferContext = Pick<EvaluationContext, 'memory' | 'spill'>;
 
 export class SpillableRowBuffer {
   readonly types: readonly FieldType[];
-  readonly #context: HoldingContext;
+  readonly #context: BufferContext;
   readonly #onClose: (() => void) | undefined;
   #batches: Batch[] = [];
   readonly #blocks: SpillBlock[] = [];
   #file: BatchSpillFile | undefined;
   #length = 0;
-  #charged = 0;
+  #chargedBytes = 0;
 
-  constructor(types: readonly FieldType[], context: HoldingContext, onClose?: () => void) {
+  constructor(types: readonly FieldType[], context: BufferContext, onClose?: () => void) {
     this.types = types;
     this.#onClose = onClose;
     this.#context = context;
@@ -40,12 +40,12 @@ export class SpillableRowBuffer {
     if (this.#file !== undefined) return this.#write(this.#file, batch);
     const bytes = batchBytes(batch);
     const { memory, spill } = this.#context;
-    if (spill?.isDue('table', this.#charged, bytes) === true) {
+    if (spill?.isDue('table', this.#chargedBytes, bytes) === true) {
       this.#file = new BatchSpillFile(spill);
       return this.#moveToDisk(this.#file, batch);
     }
     memory.consume(bytes);
-    this.#charged += bytes;
+    this.#chargedBytes += bytes;
     this.#batches.push(batch);
   }
 
@@ -59,8 +59,8 @@ export class SpillableRowBuffer {
     this.#batches = [];
     for (const batch of batches) await this.#write(file, batch);
     await this.#write(file, last);
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
   }
 
   /** Returns an operator that reads all rows from the start. No rows may be appended while it is in use. */
@@ -71,8 +71,8 @@ export class SpillableRowBuffer {
   }
 
   close(): ValueOrPromise<void> {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
     this.#batches = [];
     this.#length = 0;
     const file = this.#file;

@@ -37,10 +37,10 @@ export class RunningWindow implements Operator {
   readonly #peers: GroupBoundaries;
   #batches: AsyncGenerator<Batch, undefined> | undefined;
   /** The rows from earlier batches that are waiting for their last peer. */
-  #waiting: SpillableRowBuffer;
+  #pendingRows: SpillableRowBuffer;
   #accumulators: readonly (Accumulator | undefined)[] = [];
   /** The number of rows in the partition before the first waiting row. */
-  #beforeWaiting = 0;
+  #rowsBeforePending = 0;
   #rowNumber = 0;
   #rank = 0;
   #denseRank = 0;
@@ -53,7 +53,7 @@ export class RunningWindow implements Operator {
     this.#partition = new GroupBoundaries(options.partitionBy, context);
     const orderBy = options.orderBy.map((item) => item.expression);
     this.#peers = new GroupBoundaries(orderBy, context);
-    this.#waiting = new SpillableRowBuffer(input.output, context);
+    this.#pendingRows = new SpillableRowBuffer(input.output, context);
   }
 
   open(): ValueOrPromise<void> {
@@ -89,7 +89,7 @@ export class RunningWindow implements Operator {
       if (startsPartition || isNewPeer[row] === 1 || isRowByRow) {
         this.#accumulate(inputs, start, row);
         const values = this.#values();
-        if (this.#waiting.length > 0) yield* this.#release(values);
+        if (this.#pendingRows.length > 0) yield* this.#release(values);
         this.#fill(columns, values, start, row);
         start = row;
         if (startsPartition) this.#startPartition();
@@ -102,12 +102,12 @@ export class RunningWindow implements Operator {
     }
     this.#accumulate(inputs, start, batch.length);
     if (start > 0) yield withColumns(sliceBatch(batch, 0, start), this.#options, columns);
-    if (this.#waiting.length === 0) this.#beforeWaiting = this.#rowNumber - (batch.length - start);
-    await this.#waiting.append(sliceBatch(batch, start, batch.length));
+    if (this.#pendingRows.length === 0) this.#rowsBeforePending = this.#rowNumber - (batch.length - start);
+    await this.#pendingRows.append(sliceBatch(batch, start, batch.length));
   }
 
   #startPartition(): void {
-    this.#forget();
+    this.#releaseAccumulators();
     this.#rowNumber = 0;
     this.#rank = 0;
     this.#denseRank = 0;
@@ -118,7 +118,7 @@ export class RunningWindow implements Operator {
     });
   }
 
-  #forget(): void {
+  #releaseAccumulators(): void {
     for (const accumulator of this.#accumulators) this.#context.memory.release(accumulator?.heldBytes ?? 0);
     this.#accumulators = [];
   }
@@ -150,11 +150,11 @@ export class RunningWindow implements Operator {
 
   /** Emits the waiting rows, now that their last peer has arrived. */
   async *#release(values: readonly Datum[]): AsyncGenerator<Batch, undefined> {
-    const waiting = this.#waiting;
-    this.#waiting = new SpillableRowBuffer(this.#input.output, this.#context);
+    const waiting = this.#pendingRows;
+    this.#pendingRows = new SpillableRowBuffer(this.#input.output, this.#context);
     const reader = waiting.reader();
     await reader.open();
-    let number = this.#beforeWaiting;
+    let number = this.#rowsBeforePending;
     for (let batch = await reader.next(); batch !== null; batch = await reader.next()) {
       const { length } = batch;
       const columns = this.#options.functions.map(({ name }, f) =>
@@ -167,9 +167,9 @@ export class RunningWindow implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    this.#forget();
+    this.#releaseAccumulators();
     this.#batches = undefined;
-    return chain(this.#waiting.close(), () => this.#input.close());
+    return chain(this.#pendingRows.close(), () => this.#input.close());
   }
 }
 

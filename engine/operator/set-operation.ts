@@ -36,7 +36,7 @@ export class SetOperation implements Operator {
   #returned = new Set<number>();
   #overflow: HashSpill | undefined;
   #built = false;
-  #charged = 0;
+  #chargedBytes = 0;
 
   constructor(left: Operator, right: Operator, options: SetOperationOptions, context: EvaluationContext, level = 0) {
     this.output = left.output;
@@ -76,8 +76,8 @@ export class SetOperation implements Operator {
   #spillOrCharge(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
     if (this.#overflow !== undefined) return this.#overflow.add(batch, groups, side === 'left' ? 0 : 1);
     const { bytes } = this.#grouping;
-    this.#context.memory.consume(bytes - this.#charged);
-    this.#charged = bytes;
+    this.#context.memory.consume(bytes - this.#chargedBytes);
+    this.#chargedBytes = bytes;
     if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
     this.#grouping.close();
     const input = { types: this.output, keys: this.#columns };
@@ -90,7 +90,7 @@ export class SetOperation implements Operator {
       if (batch === null) return this.#end();
       const rows: number[] = [];
       const groups = this.#grouping.assign(batch, this.#context);
-      for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && this.#admits(groups[i]!)) rows.push(i);
+      for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && this.#shouldEmit(groups[i]!)) rows.push(i);
       const found = rows.length === 0 ? undefined : gatherBatch(batch, rows);
       return chain(this.#spillOrCharge(batch, groups, 'left'), () => found);
     });
@@ -98,14 +98,14 @@ export class SetOperation implements Operator {
 
   #end(): ValueOrPromise<Batch | null> {
     if (this.#overflow === undefined) return null;
-    this.#forget();
+    this.#clearGroups();
     this.#overflow.finish(
       (left, right) => new SetOperation(left, right, this.#options, this.#context, this.#level + 1),
     );
     return this.#overflow.next();
   }
 
-  #admits(group: number): boolean {
+  #shouldEmit(group: number): boolean {
     const count = this.#counts[group] ?? 0;
     if (!this.#options.all) {
       if (count > 0 !== (this.#options.kind === 'intersect') || this.#returned.has(group)) return false;
@@ -116,16 +116,16 @@ export class SetOperation implements Operator {
     return count > 0 === (this.#options.kind === 'intersect');
   }
 
-  #forget(): void {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+  #clearGroups(): void {
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
     this.#grouping = new Grouping(this.#columns, false);
     this.#counts = [];
     this.#returned = new Set();
   }
 
   #release(): ValueOrPromise<void> {
-    this.#forget();
+    this.#clearGroups();
     const overflow = this.#overflow;
     this.#overflow = undefined;
     return overflow?.close();

@@ -64,7 +64,7 @@ export class SortedRows {
   #runs: SortedRun[] = [];
   #spilled: ExternalSort<Batch, BatchSpillFile> | undefined;
   #merge: BatchSource<Batch> | undefined;
-  #charged = 0;
+  #chargedBytes = 0;
 
   constructor(types: readonly FieldType[], keyed: KeyedRows, context: EvaluationContext) {
     this.#keyed = keyed;
@@ -80,7 +80,7 @@ export class SortedRows {
       const middle = batch.length >> 1;
       return chain(this.add(sliceBatch(batch, 0, middle)), () => this.add(sliceBatch(batch, middle, batch.length)));
     }
-    if (this.#charged > 0 && this.#context.spill?.isDue('sort', this.#charged, bytes) === true) {
+    if (this.#chargedBytes > 0 && this.#context.spill?.isDue('sort', this.#chargedBytes, bytes) === true) {
       return this.#spill().then(() => this.#keep(batch, bytes));
     }
     this.#keep(batch, bytes);
@@ -88,7 +88,7 @@ export class SortedRows {
 
   #keep(batch: Batch, bytes: number): void {
     this.#context.memory.consume(bytes);
-    this.#charged += bytes;
+    this.#chargedBytes += bytes;
     const most = this.#keyed.order.isExact ? MAX_SORTED_ROWS : MAX_COMPARED_ROWS;
     if (this.#store.length + batch.length > most) this.#closeRun();
     this.#store.append(batch);
@@ -122,8 +122,8 @@ export class SortedRows {
       },
     });
     await this.#spilled.addRun(mergeRuns(this.#runs.splice(0), order, types));
-    context.memory.release(this.#charged);
-    this.#charged = 0;
+    context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
   }
 
   /** Returns the next rows without their keys, or null at the end. No rows may be added after the first call. */
@@ -144,8 +144,8 @@ export class SortedRows {
   }
 
   close(): ValueOrPromise<void> {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
     this.#runs = [];
     this.#merge = undefined;
     this.#store = new RowStore(this.#keyed.types);

@@ -19,14 +19,14 @@ import { KeyedRows, SortedRows, type SortItem } from './sorted-rows.ts';
 /** A larger limit uses a full sort. */
 const MAX_KEPT_ROWS = MAX_SORTED_ROWS / 4;
 /** The minimum buffer size. It is small because an early bound lets the scan skip more rows. */
-const MIN_CUT_ROWS = 128;
+const MIN_ROWS_BEFORE_TRIM = 128;
 
 export class TopN implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   readonly #context: EvaluationContext;
   readonly #items: readonly SortItem[];
-  readonly #keep: number;
+  readonly #rowLimit: number;
   readonly #offset: number;
   readonly #found: FoundRows | undefined;
   readonly #bound: RowBound | undefined;
@@ -49,7 +49,7 @@ export class TopN implements Operator {
     this.#input = input;
     this.#items = items;
     this.#context = context;
-    this.#keep = options.count + options.offset;
+    this.#rowLimit = options.count + options.offset;
     this.#offset = options.offset;
     this.#found = found;
     this.#bound = bound;
@@ -62,12 +62,12 @@ export class TopN implements Operator {
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#keep === this.#offset && this.#found?.countsAll !== true) return null;
+    if (this.#rowLimit === this.#offset && this.#found?.countsAll !== true) return null;
     if (this.#position !== undefined) return this.#emit();
     const keyed = new KeyedRows(this.output, this.#items, this.#context);
     const all = (): SortedRows => new SortedRows(this.output, keyed, this.#context);
-    if (this.#keep > MAX_KEPT_ROWS) this.#all = all();
-    const best = new BestRows(keyed, this.#keep, this.#context, this.#bound);
+    if (this.#rowLimit > MAX_KEPT_ROWS) this.#all = all();
+    const best = new BestRows(keyed, this.#rowLimit, this.#context, this.#bound);
     this.#best = best;
     const collected = drain(this.#input, this.#context, (batch) => {
       this.#seen += batch.length;
@@ -92,10 +92,10 @@ export class TopN implements Operator {
     }
     return chain(this.#all.next(), (batch) => {
       const start = this.#position ?? 0;
-      if (batch === null || start >= this.#keep) return null;
+      if (batch === null || start >= this.#rowLimit) return null;
       this.#position = start + batch.length;
       const from = Math.max(this.#offset - start, 0);
-      const to = Math.min(this.#keep - start, batch.length);
+      const to = Math.min(this.#rowLimit - start, batch.length);
       if (from >= to) return this.#emit();
       return from === 0 && to === batch.length ? batch : sliceBatch(batch, from, to);
     });
@@ -110,7 +110,7 @@ export class TopN implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    this.#found?.note(this.#found.countsAll ? this.#seen : Math.min(this.#seen, this.#keep));
+    this.#found?.note(this.#found.countsAll ? this.#seen : Math.min(this.#seen, this.#rowLimit));
     return chain(this.#release(), () => this.#input.close());
   }
 }
@@ -118,7 +118,7 @@ export class TopN implements Operator {
 /** The first rows in sort order, held in memory. */
 class BestRows {
   readonly #keyed: KeyedRows;
-  readonly #keep: number;
+  readonly #rowLimit: number;
   readonly #threshold: number;
   readonly #context: EvaluationContext;
   readonly #shared: RowBound | undefined;
@@ -126,14 +126,14 @@ class BestRows {
   /** The last row currently kept, as a batch of one row. */
   #bound: { readonly row: Batch; readonly head: number } | undefined;
   #isSorted = true;
-  #charged = 0;
+  #chargedBytes = 0;
 
   /** `shared` receives every new bound. */
   constructor(keyed: KeyedRows, keep: number, context: EvaluationContext, shared: RowBound | undefined) {
     this.#shared = shared;
     this.#keyed = keyed;
-    this.#keep = keep;
-    this.#threshold = Math.max(2 * keep, MIN_CUT_ROWS);
+    this.#rowLimit = keep;
+    this.#threshold = Math.max(2 * keep, MIN_ROWS_BEFORE_TRIM);
     this.#context = context;
     this.#store = new RowStore(keyed.types);
   }
@@ -143,15 +143,15 @@ class BestRows {
     const rows = this.#bound === undefined ? batch : this.#candidates(batch, this.#bound);
     if (rows.length === 0) return true;
     const bytes = batchBytes(rows);
-    if (this.#context.spill?.isDue('sort', this.#charged, bytes) === true) {
-      this.#cut();
-      if (this.#context.spill.isDue('sort', this.#charged, bytes)) return false;
+    if (this.#context.spill?.isDue('sort', this.#chargedBytes, bytes) === true) {
+      this.#trimToLimit();
+      if (this.#context.spill.isDue('sort', this.#chargedBytes, bytes)) return false;
     }
     this.#context.memory.consume(bytes);
-    this.#charged += bytes;
+    this.#chargedBytes += bytes;
     this.#store.append(rows);
     this.#isSorted = false;
-    if (this.#store.length >= this.#threshold) this.#cut();
+    if (this.#store.length >= this.#threshold) this.#trimToLimit();
     return true;
   }
 
@@ -169,17 +169,17 @@ class BestRows {
   }
 
   /** Sorts the buffer and drops all but the first rows. */
-  #cut(): void {
+  #trimToLimit(): void {
     if (this.#isSorted) return;
     const rows = this.#store.view();
     const { order, types } = this.#keyed;
-    const sorted = order.sort(rows, order.heads(rows, order.sharedPrefix(rows).length)).subarray(0, this.#keep);
+    const sorted = order.sort(rows, order.heads(rows, order.sharedPrefix(rows).length)).subarray(0, this.#rowLimit);
     const kept = new RowStore(types);
     kept.append(this.#store.gather(sorted));
-    this.#release(Math.floor(this.#charged * (1 - kept.length / rows.length)));
+    this.#release(Math.floor(this.#chargedBytes * (1 - kept.length / rows.length)));
     this.#store = kept;
     this.#isSorted = true;
-    if (kept.length < this.#keep || kept.length === 0) return;
+    if (kept.length < this.#rowLimit || kept.length === 0) return;
     const last = kept.slice(kept.length - 1, kept.length);
     this.#bound = { row: last, head: order.heads(last, 0)[0]! };
     this.#shared?.moveTo(order, last);
@@ -187,7 +187,7 @@ class BestRows {
 
   /** Returns a range of the sorted rows with their first `columns` columns, or undefined past the end. */
   slice(start: number, end: number, columns: number): Batch | undefined {
-    this.#cut();
+    this.#trimToLimit();
     if (start >= this.#store.length) return undefined;
     const rows = this.#store.slice(start, end);
     return { length: rows.length, columns: rows.columns.slice(0, columns) };
@@ -202,11 +202,11 @@ class BestRows {
   }
 
   release(): void {
-    this.#release(this.#charged);
+    this.#release(this.#chargedBytes);
   }
 
   #release(bytes: number): void {
     this.#context.memory.release(bytes);
-    this.#charged -= bytes;
+    this.#chargedBytes -= bytes;
   }
 }

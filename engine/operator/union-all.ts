@@ -24,14 +24,14 @@ export class UnionAll implements Operator {
   next(): ValueOrPromise<Batch | null> {
     while (this.#current < this.#inputs.length) {
       const batch = this.#inputs[this.#current]!.next();
-      if (isPromise(batch)) return batch.then((arrived) => this.#arrived(arrived));
+      if (isPromise(batch)) return batch.then((arrived) => this.#onBatch(arrived));
       if (batch !== null) return batch;
       this.#current++;
     }
     return null;
   }
 
-  #arrived(batch: Batch | null): ValueOrPromise<Batch | null> {
+  #onBatch(batch: Batch | null): ValueOrPromise<Batch | null> {
     if (batch !== null) return batch;
     this.#current++;
     return this.next();

@@ -155,7 +155,7 @@ export function computeWindow(
       return ntile(each, partition, context);
     case 'lag':
     case 'lead':
-      return shifted(each, partition, context);
+      return leadOrLag(each, partition, context);
     default:
       return frameValues(each, partition, context);
   }
@@ -207,7 +207,7 @@ function ntile(each: CompiledWindowFunction, partition: Partition, context: Eval
   );
 }
 
-function shifted(each: CompiledWindowFunction, partition: Partition, context: EvaluationContext): Datum[] {
+function leadOrLag(each: CompiledWindowFunction, partition: Partition, context: EvaluationContext): Datum[] {
   const [value, offset, otherwise] = each.args;
   const { values } = value!.evaluate(partition.rows, context);
   const distance = offset === undefined ? 1 : Number(offset.evaluateRow([], context) ?? -1);
@@ -235,11 +235,23 @@ function frameValues(each: CompiledWindowFunction, partition: Partition, context
 }
 
 /** For exact types, these aggregates do not depend on the order of the rows. */
-const UNORDERED: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'bit_and', 'bit_or', 'bit_xor']);
-const EXACT: ReadonlySet<string> = new Set(['int', 'decimal', 'datetime', 'time']);
+const ORDER_INSENSITIVE_AGGREGATES: ReadonlySet<string> = new Set([
+  'count',
+  'sum',
+  'avg',
+  'min',
+  'max',
+  'bit_and',
+  'bit_or',
+  'bit_xor',
+]);
+const EXACT_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'datetime', 'time']);
 
 function isUnordered({ name, args }: CompiledWindowFunction): boolean {
-  return name === 'count' || (UNORDERED.has(name) && args.every(({ type }) => EXACT.has(type.class)));
+  return (
+    name === 'count' ||
+    (ORDER_INSENSITIVE_AGGREGATES.has(name) && args.every(({ type }) => EXACT_TYPE_CLASSES.has(type.class)))
+  );
 }
 
 /**

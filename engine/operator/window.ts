@@ -38,7 +38,7 @@ export class Window implements Operator {
   /** The results of completed partitions. */
   #results: Batch[] = [];
   #offset = 0;
-  #charged = 0;
+  #chargedBytes = 0;
 
   constructor(input: Operator, options: WindowOptions, context: EvaluationContext) {
     this.output = [...input.output, ...options.functions.map((each) => each.type)];
@@ -65,7 +65,7 @@ export class Window implements Operator {
   #collect(batch: Batch): ValueOrPromise<void> {
     const bytes = batchBytes(batch);
     this.#context.memory.consume(bytes);
-    this.#charged += bytes;
+    this.#chargedBytes += bytes;
     const changes = this.#boundaries.changes(batch);
     const ends: number[] = [];
     for (let row = 0; row < batch.length; row++) if (changes[row] !== 0) ends.push(row);
@@ -111,13 +111,13 @@ export class Window implements Operator {
   /** Releases the memory of the rows already returned. Only the start of the next partition remains. */
   #releaseReturned(): void {
     const kept = this.#store.length === 0 ? 0 : batchBytes(this.#store.view());
-    this.#context.memory.release(this.#charged - kept);
-    this.#charged = kept;
+    this.#context.memory.release(this.#chargedBytes - kept);
+    this.#chargedBytes = kept;
   }
 
   close(): ValueOrPromise<void> {
-    this.#context.memory.release(this.#charged);
-    this.#charged = 0;
+    this.#context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
     this.#results = [];
     this.#offset = 0;
     this.#store = new RowStore(this.#input.output);

@@ -62,18 +62,18 @@ function isPunctuation(code: number): boolean {
 
 /** Returns undefined if the string is not a date or violates the rules. */
 export function parseDateTime(text: string, rules: DateRules): ParsedDateTime | undefined {
-  return parseUsual(text) ?? new DateTimeScanner(text).parse(rules);
+  return parseCanonical(text) ?? new DateTimeScanner(text).parse(rules);
 }
 
 /** A fast path for the common forms `YYYY-MM-DD` and `YYYY-MM-DD hh:mm:ss`. */
-function parseUsual(text: string): ParsedDateTime | undefined {
+function parseCanonical(text: string): ParsedDateTime | undefined {
   const { length } = text;
   if ((length !== 10 && length !== 19) || text.charCodeAt(4) !== 45 || text.charCodeAt(7) !== 45) return undefined;
   const year = twoDigits(text, 0) * 100 + twoDigits(text, 2);
   const month = twoDigits(text, 5);
   const day = twoDigits(text, 8);
   if (!(year > 0 && month > 0 && month <= 12 && day > 0 && day <= 28)) return undefined;
-  if (length === 10) return usual(DateTime.of(year, month, day), false);
+  if (length === 10) return canonicalResult(DateTime.of(year, month, day), false);
   const separator = text.charCodeAt(10);
   if ((separator !== 32 && separator !== 84) || text.charCodeAt(13) !== 58 || text.charCodeAt(16) !== 58)
     return undefined;
@@ -81,10 +81,10 @@ function parseUsual(text: string): ParsedDateTime | undefined {
   const minute = twoDigits(text, 14);
   const second = twoDigits(text, 17);
   if (!(hour < 24 && minute < 60 && second < 60)) return undefined;
-  return usual(DateTime.of(year, month, day, hour, minute, second), true);
+  return canonicalResult(DateTime.of(year, month, day, hour, minute, second), true);
 }
 
-function usual(value: DateTime, hasTime: boolean): ParsedDateTime {
+function canonicalResult(value: DateTime, hasTime: boolean): ParsedDateTime {
   return { value, hasTime, truncated: false, offsetSeconds: undefined, fsp: 0 };
 }
 

@@ -7,11 +7,11 @@ import { canonicalInt } from './datum.ts';
 import { Decimal, MAX_DECIMAL_SCALE } from './decimal.ts';
 import type { FieldType } from './field-type.ts';
 
-const WORD = 9;
+const DIGITS_PER_WORD = 9;
 const POWERS = Array.from({ length: 16 }, (_, i) => 10 ** i);
 
 function toWords(digits: number): number {
-  return Math.ceil(digits / WORD) * WORD;
+  return Math.ceil(digits / DIGITS_PER_WORD) * DIGITS_PER_WORD;
 }
 
 /** Returns the number of fraction digits that are computed. `increment` is div_precision_increment. */

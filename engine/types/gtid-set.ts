@@ -9,9 +9,9 @@
 import { assert, ByteReader, ByteWriter } from '../../base/index.ts';
 
 /** An inclusive interval of transaction numbers. */
-type Run = readonly [bigint, bigint];
+type Interval = readonly [bigint, bigint];
 
-const SOURCE = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+const UUID_PATTERN = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const NUMBERS = /^(\d{1,19})(?:-(\d{1,19}))?$/;
 const TAG = /^[a-z_][a-z0-9_]{0,31}$/;
 /** In the binary form of a set with tags, the first and the last byte of the number of sources are this marker. */
@@ -30,10 +30,10 @@ export class GtidSet {
    * Keyed by the text of the source, which sorts like its bytes. Intervals are ascending, and neither overlap nor
    * touch.
    */
-  readonly #runs: ReadonlyMap<string, readonly Run[]>;
+  readonly #intervals: ReadonlyMap<string, readonly Interval[]>;
 
-  private constructor(runs: ReadonlyMap<string, readonly Run[]>) {
-    this.#runs = runs;
+  private constructor(runs: ReadonlyMap<string, readonly Interval[]>) {
+    this.#intervals = runs;
   }
 
   static readonly empty = new GtidSet(new Map());
@@ -44,16 +44,16 @@ export class GtidSet {
 
   /** Returns undefined if the text is malformed. */
   static parse(text: string): GtidSet | undefined {
-    const found = new Map<string, Run[]>();
+    const found = new Map<string, Interval[]>();
     for (const part of text.toLowerCase().split(',')) {
       if (part.trim() === '') continue;
       const [first = '', ...items] = part.split(':').map((item) => item.trim());
       const uuid = first.replace(/\s+/g, '');
-      if (!SOURCE.test(uuid) || items.length === 0) return undefined;
+      if (!UUID_PATTERN.test(uuid) || items.length === 0) return undefined;
       let source = uuid;
       for (const item of items) {
-        const run = parseRun(item.replace(/\s+/g, ''));
-        if (run !== undefined) runsOf(found, source).push(run);
+        const run = parseInterval(item.replace(/\s+/g, ''));
+        if (run !== undefined) intervalsOf(found, source).push(run);
         else if (TAG.test(item)) source = taggedSource(uuid, item);
         else return undefined;
       }
@@ -64,12 +64,12 @@ export class GtidSet {
   /** Throws AssertionError if the input is truncated or has an invalid tag. */
   static fromBytes(bytes: Uint8Array): GtidSet {
     const reader = new ByteReader(bytes);
-    const found = new Map<string, Run[]>();
+    const found = new Map<string, Interval[]>();
     const header = reader.u64le();
     const hasTags = header >> 56n === TAGGED_FORM;
     for (let sources = hasTags ? BigInt.asUintN(48, header >> 8n) : header; sources > 0n; sources--) {
       const uuid = sourceText(reader.bytes(SOURCE_BYTES));
-      const runs = runsOf(found, taggedSource(uuid, hasTags ? readGtidTag(reader) : ''));
+      const runs = intervalsOf(found, taggedSource(uuid, hasTags ? readGtidTag(reader) : ''));
       for (let count = reader.u64le(); count > 0n; count--) {
         const first = reader.u64le();
         runs.push([first, reader.u64le() - 1n]);
@@ -78,48 +78,49 @@ export class GtidSet {
     return GtidSet.#from(found);
   }
 
-  static #from(found: ReadonlyMap<string, readonly Run[]>): GtidSet {
+  static #from(found: ReadonlyMap<string, readonly Interval[]>): GtidSet {
     const merged = [...found].map(([source, runs]) => [source, merge(runs)] as const);
     const filled = merged.filter(([, runs]) => runs.length > 0);
     return new GtidSet(new Map(filled.sort(([left], [right]) => (left < right ? -1 : 1))));
   }
 
   get isEmpty(): boolean {
-    return this.#runs.size === 0;
+    return this.#intervals.size === 0;
   }
 
   get hasTags(): boolean {
-    return [...this.#runs.keys()].some(isTaggedSource);
+    return [...this.#intervals.keys()].some(isTaggedSource);
   }
 
   withoutTags(): GtidSet {
-    return new GtidSet(new Map([...this.#runs].filter(([source]) => !isTaggedSource(source))));
+    return new GtidSet(new Map([...this.#intervals].filter(([source]) => !isTaggedSource(source))));
   }
 
   /** Returns the smallest transaction number of `source` that is not in the set. */
   firstUnused(source: string): bigint {
-    const run = this.#runs.get(source)?.[0];
+    const run = this.#intervals.get(source)?.[0];
     return run?.[0] === 1n ? run[1] + 1n : 1n;
   }
 
   has(source: string, number: bigint): boolean {
-    return this.#runs.get(source)?.some(([first, last]) => first <= number && number <= last) === true;
+    return this.#intervals.get(source)?.some(([first, last]) => first <= number && number <= last) === true;
   }
 
   /** Returns the largest transaction number of `source`, or 0 if there is none. */
   last(source: string): bigint {
-    return this.#runs.get(source)?.at(-1)?.[1] ?? 0n;
+    return this.#intervals.get(source)?.at(-1)?.[1] ?? 0n;
   }
 
   union(other: GtidSet): GtidSet {
-    const all = new Map(this.#runs);
-    for (const [source, runs] of other.#runs) all.set(source, [...(all.get(source) ?? []), ...runs]);
+    const all = new Map(this.#intervals);
+    for (const [source, runs] of other.#intervals) all.set(source, [...(all.get(source) ?? []), ...runs]);
     return GtidSet.#from(all);
   }
 
   minus(other: GtidSet): GtidSet {
-    const left = new Map<string, readonly Run[]>();
-    for (const [source, runs] of this.#runs) left.set(source, (other.#runs.get(source) ?? []).reduce(without, runs));
+    const left = new Map<string, readonly Interval[]>();
+    for (const [source, runs] of this.#intervals)
+      left.set(source, (other.#intervals.get(source) ?? []).reduce(without, runs));
     return GtidSet.#from(left);
   }
 
@@ -128,9 +129,9 @@ export class GtidSet {
   }
 
   toString(): string {
-    const print = ([first, last]: Run): string => (first === last ? `${first}` : `${first}-${last}`);
+    const print = ([first, last]: Interval): string => (first === last ? `${first}` : `${first}-${last}`);
     const byUuid = new Map<string, string>();
-    for (const [source, runs] of this.#runs) {
+    for (const [source, runs] of this.#intervals) {
       const [uuid = '', ...tag] = source.split(':');
       byUuid.set(uuid, [byUuid.get(uuid) ?? uuid, ...tag, ...runs.map(print)].join(':'));
     }
@@ -141,9 +142,9 @@ export class GtidSet {
   toBytes(): Buffer {
     const writer = new ByteWriter();
     const { hasTags } = this;
-    const count = BigInt(this.#runs.size);
+    const count = BigInt(this.#intervals.size);
     writer.u64le(hasTags ? (TAGGED_FORM << 56n) | (count << 8n) | TAGGED_FORM : count);
-    for (const [source, runs] of this.#runs) {
+    for (const [source, runs] of this.#intervals) {
       const [uuid = '', tag = ''] = source.split(':');
       writer.bytes(sourceBytes(uuid));
       if (hasTags) writer.bytes(gtidTagBytes(tag));
@@ -161,8 +162,8 @@ export function parseGtid(text: string): Gtid | undefined {
     .split(':')
     .map((item) => item.trim());
   const digits = tags.pop() ?? '';
-  const number = digits.includes('-') ? undefined : parseRun(digits)?.[0];
-  if (number === undefined || !SOURCE.test(uuid) || tags.length > 1 || !tags.every((tag) => TAG.test(tag)))
+  const number = digits.includes('-') ? undefined : parseInterval(digits)?.[0];
+  if (number === undefined || !UUID_PATTERN.test(uuid) || tags.length > 1 || !tags.every((tag) => TAG.test(tag)))
     return undefined;
   return { source: taggedSource(uuid, tags[0]), number };
 }
@@ -194,7 +195,7 @@ export function readGtidTag(reader: ByteReader): string {
   return tag;
 }
 
-function runsOf(found: Map<string, Run[]>, source: string): Run[] {
+function intervalsOf(found: Map<string, Interval[]>, source: string): Interval[] {
   const runs = found.get(source) ?? [];
   found.set(source, runs);
   return runs;
@@ -209,15 +210,15 @@ export function sourceText(bytes: Uint8Array): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-function parseRun(text: string): Run | undefined {
+function parseInterval(text: string): Interval | undefined {
   const match = NUMBERS.exec(text);
   if (match === null) return undefined;
   const [first, last] = [BigInt(match[1] ?? ''), BigInt(match[2] ?? match[1] ?? '')];
   return first === 0n || last > MAX_NUMBER ? undefined : [first, last];
 }
 
-function merge(runs: readonly Run[]): readonly Run[] {
-  const merged: Run[] = [];
+function merge(runs: readonly Interval[]): readonly Interval[] {
+  const merged: Interval[] = [];
   for (const [first, last] of runs.toSorted((left, right) => (left[0] < right[0] ? -1 : 1))) {
     const before = merged.at(-1);
     if (last < first) continue;
@@ -227,10 +228,10 @@ function merge(runs: readonly Run[]): readonly Run[] {
   return merged;
 }
 
-function without(runs: readonly Run[], [first, last]: Run): readonly Run[] {
-  return runs.flatMap((run): Run[] => {
+function without(runs: readonly Interval[], [first, last]: Interval): readonly Interval[] {
+  return runs.flatMap((run): Interval[] => {
     if (last < run[0] || first > run[1]) return [run];
-    const rest: Run[] = [];
+    const rest: Interval[] = [];
     if (run[0] < first) rest.push([run[0], first - 1n]);
     if (run[1] > last) rest.push([last + 1n, run[1]]);
     return rest;

@@ -128,14 +128,14 @@ class NamedTimeZone implements TimeZone {
   }
 
   #findTransitions(start: number, end: number): readonly Transition[] {
-    const transitions: Transition[] = [{ from: start, offset: this.#ask(start), repeatsUntil: start }];
+    const transitions: Transition[] = [{ from: start, offset: this.#offsetFromIntl(start), repeatsUntil: start }];
     const step = 15 * DAY_SECONDS;
     for (let from = start; from < end; from += step) {
       const to = Math.min(from + step, end);
       const known = transitions.at(-1)?.offset ?? 0;
-      if (this.#ask(to) === known) continue;
+      if (this.#offsetFromIntl(to) === known) continue;
       const at = this.#bisect(from, to);
-      const offset = this.#ask(at);
+      const offset = this.#offsetFromIntl(at);
       transitions.push({ from: at, offset, repeatsUntil: at + Math.max(0, known - offset) });
     }
     return transitions;
@@ -143,12 +143,12 @@ class NamedTimeZone implements TimeZone {
 
   /** Returns the first second after `low` that has a different offset. */
   #bisect(low: number, high: number): number {
-    const offset = this.#ask(low);
-    return partitionPoint(low + 1, high, (instant) => this.#ask(instant) === offset);
+    const offset = this.#offsetFromIntl(low);
+    return partitionPoint(low + 1, high, (instant) => this.#offsetFromIntl(instant) === offset);
   }
 
   /** Asks Intl for the offset at an instant, which is the local time read as UTC minus the instant. */
-  #ask(utcSeconds: number): number {
+  #offsetFromIntl(utcSeconds: number): number {
     const parts = new Map(
       this.#format.formatToParts(utcSeconds * 1000).map(({ type, value }) => [type, Number(value)]),
     );

@@ -3,16 +3,16 @@
  * which is more than sorting a dozen rows. A slab is freed together with its last array.
  */
 
-const SHARED_BYTES = 32 << 10;
-const LONGEST_SHARE = SHARED_BYTES / 8;
+const POOL_BYTES = 32 << 10;
+const MAX_POOLED_BYTES = POOL_BYTES / 8;
 
 let memory = new ArrayBuffer(0);
-let used = SHARED_BYTES;
+let used = POOL_BYTES;
 
 /** Reserves bytes and returns their offset in `memory`, which it may replace with a new slab. */
-function take(bytes: number): number {
-  if (used + bytes >= SHARED_BYTES) {
-    memory = new ArrayBuffer(SHARED_BYTES);
+function allocate(bytes: number): number {
+  if (used + bytes >= POOL_BYTES) {
+    memory = new ArrayBuffer(POOL_BYTES);
     used = 0;
   }
   const at = used;
@@ -21,19 +21,19 @@ function take(bytes: number): number {
 }
 
 export function newFloat64s(length: number): Float64Array {
-  if (8 * length > LONGEST_SHARE) return new Float64Array(length);
-  const at = take(8 * length);
+  if (8 * length > MAX_POOLED_BYTES) return new Float64Array(length);
+  const at = allocate(8 * length);
   return new Float64Array(memory, at, length);
 }
 
 export function newInt32s(length: number): Int32Array {
-  if (4 * length > LONGEST_SHARE) return new Int32Array(length);
-  const at = take(4 * length);
+  if (4 * length > MAX_POOLED_BYTES) return new Int32Array(length);
+  const at = allocate(4 * length);
   return new Int32Array(memory, at, length);
 }
 
 export function newUint32s(length: number): Uint32Array {
-  if (4 * length > LONGEST_SHARE) return new Uint32Array(length);
-  const at = take(4 * length);
+  if (4 * length > MAX_POOLED_BYTES) return new Uint32Array(length);
+  const at = allocate(4 * length);
   return new Uint32Array(memory, at, length);
 }

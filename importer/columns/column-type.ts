@@ -32,7 +32,7 @@ const TEXT_CHARACTERS = Math.floor(65_535 / 3);
 const FLOAT_BITS = 24;
 const BINARY_TYPE = /^(bit|(var)?binary|\w*blob|geom\w+|(multi)?(point|linestring|polygon))$/;
 
-function where({ line, text }: Example): string {
+function describeExample({ line, text }: Example): string {
   return `${shown(text)} on line ${line}`;
 }
 
@@ -63,16 +63,16 @@ function decide<Choice extends DecimalMark | DateOrder>(
   }
   const reason = evident.length === 1 ? 'like another column' : 'as is usual in comma-separated files';
   notes.push(
-    `Column ${shown(name)} has ambiguous values, such as ${where(ambiguous)}. It was read as with ${settings.option(key, choice)}, ${reason}.`,
+    `Column ${shown(name)} has ambiguous values, such as ${describeExample(ambiguous)}. It was read as with ${settings.option(key, choice)}, ${reason}.`,
   );
   return choice;
 }
 
-function markOf(name: string, profile: Profile, context: ColumnContext): DecimalMark {
+function decimalMarkOf(name: string, profile: Profile, context: ColumnContext): DecimalMark {
   return decide(name, profile, ['point', 'comma'], context);
 }
 
-function orderOf(name: string, profile: Profile, context: ColumnContext): DateOrder {
+function dateOrderOf(name: string, profile: Profile, context: ColumnContext): DateOrder {
   const { settings, notes } = context;
   if (profile.hasOffset)
     notes.push(`The times in column ${shown(name)} that have a UTC offset were converted to the session's time zone.`);
@@ -82,20 +82,23 @@ function orderOf(name: string, profile: Profile, context: ColumnContext): DateOr
 function textType(name: string, profile: Profile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
   const { misfit, code, shortYear, inexactJson, statedText } = profile.examples;
   const explain = (reason: string): unknown => notes.push(`Column ${shown(name)} is text ${reason}.`);
-  if (profile.hasJson && inexactJson !== undefined) explain(`because the JSON type would round ${where(inexactJson)}`);
+  if (profile.hasJson && inexactJson !== undefined)
+    explain(`because the JSON type would round ${describeExample(inexactJson)}`);
   else if (shortYear !== undefined)
-    explain(`because ${where(shortYear)} has no four-digit year. To read dates, use ${settings.option('dateOrder')}`);
+    explain(
+      `because ${describeExample(shortYear)} has no four-digit year. To read dates, use ${settings.option('dateOrder')}`,
+    );
   else if (misfit !== undefined && 2 * profile.typedCount >= profile.count)
     explain(
-      `because ${where(misfit)} does not fit the other values. If it stands for a missing value, use ${settings.option('null')}`,
+      `because ${describeExample(misfit)} does not fit the other values. If it stands for a missing value, use ${settings.option('null')}`,
     );
   else if (misfit !== undefined && profile.amountCount + profile.typedCount === profile.count)
-    explain(`because values such as ${where(misfit)} are not plain numbers`);
+    explain(`because values such as ${describeExample(misfit)} are not plain numbers`);
   else if (misfit === undefined && code !== undefined)
-    explain(`to keep values such as ${where(code)} as they are written`);
+    explain(`to keep values such as ${describeExample(code)} as they are written`);
   else if (misfit === undefined && statedText !== undefined)
     explain(
-      `because the workbook stores values such as ${where(statedText)} as text. To convert them, use ${settings.option('types')}`,
+      `because the workbook stores values such as ${describeExample(statedText)} as text. To convert them, use ${settings.option('types')}`,
     );
   const { longest } = profile;
   const type =
@@ -115,7 +118,7 @@ export function isText({ fits, count, examples }: Profile): boolean {
  * A file has one decimal separator. If two columns disagree, one of them holds something else, such as lists or version numbers. Returns
  * false if this column must stay text, and throws if the file does not show which one must.
  */
-function agreesOnMark(
+function agreesOnDecimalMark(
   name: string,
   { fits }: Profile,
   { settings, notes, profiles, isCommaSeparated }: ColumnContext,
@@ -140,13 +143,13 @@ function agreesOnMark(
 export function inferredType(name: string, profile: Profile, context: ColumnContext): ColumnType {
   const { fits, hasJson, hasTime, decimals, examples } = profile;
   if (hasJson && examples.inexactJson === undefined) return { type: 'JSON', conversion: 'json' };
-  if (isText(profile) || !agreesOnMark(name, profile, context)) return textType(name, profile, context);
+  if (isText(profile) || !agreesOnDecimalMark(name, profile, context)) return textType(name, profile, context);
   const precision = decimals === 0 ? '' : '(6)';
   if (fits === FITS.boolean) return { type: 'BOOLEAN', conversion: 'boolean' };
   if (fits === FITS.time) return { type: `TIME${precision}`, conversion: 'time' };
   if ((fits & DATE) !== 0)
-    return { type: hasTime ? `DATETIME${precision}` : 'DATE', conversion: orderOf(name, profile, context) };
-  const conversion = markOf(name, profile, context);
+    return { type: hasTime ? `DATETIME${precision}` : 'DATE', conversion: dateOrderOf(name, profile, context) };
+  const conversion = decimalMarkOf(name, profile, context);
   const { type } = profile.numbers[conversion];
   return type === undefined ? textType(name, profile, context) : { type, conversion };
 }
@@ -165,7 +168,9 @@ export function declaredType(name: string, type: string, profile: Profile, conte
   };
   const note = (example: Example | undefined, effect: string): void => {
     if (example !== undefined)
-      context.notes.push(`Column ${shown(name)} has the type ${type}, so values such as ${where(example)} ${effect}.`);
+      context.notes.push(
+        `Column ${shown(name)} has the type ${type}, so values such as ${describeExample(example)} ${effect}.`,
+      );
   };
   if (BINARY_TYPE.test(base) && examples.hex !== undefined && examples.notHex === undefined) {
     // The server decodes them in a SET clause, which a statement that creates its table cannot have.
@@ -180,7 +185,7 @@ export function declaredType(name: string, type: string, profile: Profile, conte
   if (/^((tiny|small|medium|big)?int(eger)?|bool(ean)?|dec(imal)?|numeric|float|double|real)$/.test(base)) {
     if (fits === FITS.boolean) return { type, conversion: 'boolean' };
     require(NUMBER);
-    const conversion = markOf(name, profile, context);
+    const conversion = decimalMarkOf(name, profile, context);
     const isFloating = /^(float|double|real)$/.test(base);
     if ((second !== undefined || !isFloating) && profile.numbers[conversion].neededScale > Number(second ?? 0))
       refuse(examples.finest, 'would round');
@@ -198,7 +203,7 @@ export function declaredType(name: string, type: string, profile: Profile, conte
     require(base === 'time' ? FITS.time : DATE);
     if (base === 'date' && examples.timeOfDay !== undefined) refuse(examples.timeOfDay, 'would lose the time of');
     if (profile.decimals > Number(first)) refuse(examples.finest, 'would round');
-    return { type, conversion: base === 'time' ? 'time' : orderOf(name, profile, context) };
+    return { type, conversion: base === 'time' ? 'time' : dateOrderOf(name, profile, context) };
   }
   if (base === 'bit' && count > 0) refuse(undefined, 'cannot be filled from text, so it cannot hold');
   return { type, conversion: 'text' };

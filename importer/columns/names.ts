@@ -1,6 +1,6 @@
 /** Derives valid table and column names from a file. */
 
-import { ImportError, type Reading, shown } from '../reading.ts';
+import { ImportError, type ReadContext, shown } from '../reading.ts';
 
 const MAX_NAME_CHARACTERS = 64;
 
@@ -15,7 +15,7 @@ function validName(text: string, length = MAX_NAME_CHARACTERS): string {
 }
 
 /** `stem` is the file's name without its extension. */
-export function tableNameOf(stem: string, { settings }: Pick<Reading, 'settings'>): string {
+export function tableNameOf(stem: string, { settings }: Pick<ReadContext, 'settings'>): string {
   const name = validName(stem.replace(/[^\p{L}\p{M}\p{N}_]+/gu, ' ')).replaceAll(' ', '_');
   if (name === '') throw new ImportError(`the table needs a name; give it with ${settings.option('table')}`);
   return name;

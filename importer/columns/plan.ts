@@ -1,6 +1,6 @@
 /** Derives the columns of the import from the profiles of the file's columns. */
 
-import { ImportError, type Reading, type Settings, shown } from '../reading.ts';
+import { ImportError, type ReadContext, type Settings, shown } from '../reading.ts';
 import { type ColumnType, declaredType, inferredType, isText } from './column-type.ts';
 import { columnNames } from './names.ts';
 import type { Profile } from './profile.ts';
@@ -68,7 +68,7 @@ function namesByPosition(existing: readonly TableColumn[], count: number, notes:
 
 /** `existing` holds the columns of the table that the rows are added to. Throws if the file is ambiguous or does not fit. */
 export function planOf(
-  reading: Reading,
+  reading: ReadContext,
   profiles: readonly Profile[],
   existing: readonly TableColumn[] | undefined,
 ): Plan {

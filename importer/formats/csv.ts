@@ -2,14 +2,14 @@
 
 import Papa from 'papaparse';
 import { MAX_RECORD_CHARACTERS } from '../limits.ts';
-import { type Batches, countLines, ImportError, type Reading, type Row, type Settings, shown } from '../reading.ts';
+import { type Batches, countLines, ImportError, type ReadContext, type Row, type Settings, shown } from '../reading.ts';
 import { textChunks } from './text.ts';
 
 /** In order of preference. A comma is the most likely to be part of the values. */
 const SEPARATORS = ['\t', ';', '|', ','];
 const SNIFFED_ROWS = 200;
 /** A separator must split at least this share of the rows evenly, or else the file has one column. */
-const MIN_EVEN_SHARE = 0.3;
+const MIN_CONSISTENCY = 0.3;
 /** Excel's way to state the separator. */
 const SEPARATOR_LINE = /^"?sep=(.)"?(?:\r\n|\r|\n)/i;
 const LINE = /[^\r\n]*(?:\r\n|\r|\n)/y;
@@ -35,7 +35,7 @@ function parse(text: string, { delimiter, newline, quote }: Dialect, step: (row:
 }
 
 /** Returns the share of the rows that have the most frequent number of fields above one. */
-function evenness(sample: string, dialect: Dialect): number {
+function fieldCountConsistency(sample: string, dialect: Dialect): number {
   const frequencies = new Map<number, number>();
   let rows = 0;
   parse(sample + dialect.newline, dialect, ({ data: [fields], errors }) => {
@@ -63,11 +63,11 @@ function dialectOf(
           .join(' ');
   const newline = /\r[^\n]/.test(unquoted) && !unquoted.includes('\n') ? '\r' : '\n';
   let best: Dialect = { delimiter: stated ?? fallback, newline, quote };
-  let bestShare = MIN_EVEN_SHARE;
+  let bestShare = MIN_CONSISTENCY;
   for (const separator of stated === undefined ? SEPARATORS : [stated]) {
     // A quote opens a field only directly after the delimiter, so a space that always follows the separator is made part of it.
     for (const delimiter of [separator, `${separator} `]) {
-      const share = sample.includes(delimiter) ? evenness(sample, { delimiter, newline, quote }) : 0;
+      const share = sample.includes(delimiter) ? fieldCountConsistency(sample, { delimiter, newline, quote }) : 0;
       if (share > bestShare) [best, bestShare] = [{ delimiter, newline, quote }, share];
     }
   }
@@ -75,14 +75,14 @@ function dialectOf(
 }
 
 class CsvReader {
-  readonly #reading: Reading;
+  readonly #reading: ReadContext;
   readonly #dialect: Dialect;
   #line: number;
   /** The text of an incomplete row. */
   #rest = '';
   #hasTrimmed = false;
 
-  constructor(reading: Reading, dialect: Dialect, line: number) {
+  constructor(reading: ReadContext, dialect: Dialect, line: number) {
     this.#reading = reading;
     this.#dialect = dialect;
     this.#line = line;
@@ -160,7 +160,7 @@ class CsvReader {
 }
 
 /** `fallback` is the separator of a file that appears to have one column. */
-export async function* csvRows(reading: Reading, fallback: string): Batches {
+export async function* csvRows(reading: ReadContext, fallback: string): Batches {
   const { settings } = reading;
   let reader: CsvReader | undefined;
   for await (let text of textChunks(reading)) {

@@ -1,7 +1,7 @@
 /** Determines a file's format, and opens the reader for it. */
 
 import type { ImportFormat } from '../api.ts';
-import { type Batches, ImportError, type Reading } from '../reading.ts';
+import { type Batches, ImportError, type ReadContext } from '../reading.ts';
 import { csvRows } from './csv.ts';
 import { jsonRows } from './json.ts';
 import { tableRows } from './layout.ts';
@@ -18,7 +18,7 @@ const TEXT_EXTENSIONS: ReadonlyMap<string, ImportFormat> = new Map([
 ]);
 
 /** The signature of a binary format counts more than the extension, which counts more than the text. */
-export async function formatOf(reading: Reading): Promise<ImportFormat> {
+export async function formatOf(reading: ReadContext): Promise<ImportFormat> {
   const { file, name, settings } = reading;
   if (file.sizeBytes === 0) throw new ImportError('the file is empty');
   if (settings.format !== undefined) return settings.format;
@@ -39,7 +39,7 @@ export async function formatOf(reading: Reading): Promise<ImportFormat> {
   return named ?? 'csv';
 }
 
-export async function* rowsOf(reading: Reading, format: Exclude<ImportFormat, 'parquet'>): Batches {
+export async function* rowsOf(reading: ReadContext, format: Exclude<ImportFormat, 'parquet'>): Batches {
   if (format === 'json' || format === 'jsonl') return yield* jsonRows(reading, format);
   const rows =
     format === 'xlsx' ? (await import('./xlsx.ts')).xlsxRows(reading) : csvRows(reading, format === 'tsv' ? '\t' : ',');

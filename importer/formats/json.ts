@@ -4,7 +4,7 @@
  */
 
 import { MAX_COLUMNS, MAX_DEPTH, MAX_RECORD_CHARACTERS } from '../limits.ts';
-import { type Batches, type Cell, countLines, ImportError, type Reading, type Row, shown } from '../reading.ts';
+import { type Batches, type Cell, countLines, ImportError, type ReadContext, type Row, shown } from '../reading.ts';
 import { textChunks } from './text.ts';
 
 const INCOMPLETE = -1;
@@ -146,7 +146,7 @@ class RecordSplitter {
 }
 
 /** Returns the records of a file that consists of one object, which may be a wrapper such as `{"count": 2, "items": […]}`. */
-function unwrapped(object: Located, { settings, notes }: Reading): readonly Located[] {
+function unwrapped(object: Located, { settings, notes }: ReadContext): readonly Located[] {
   const members = membersOf(object);
   const { records: wanted } = settings;
   const arrays = members.filter(([name, value]) => (wanted === undefined ? /^\[\s*\{/.test(value) : name === wanted));
@@ -169,7 +169,7 @@ function unwrapped(object: Located, { settings, notes }: Reading): readonly Loca
   return [...splitter.records(value), ...splitter.records(undefined)];
 }
 
-export async function* jsonRows(reading: Reading, format: 'json' | 'jsonl'): Batches {
+export async function* jsonRows(reading: ReadContext, format: 'json' | 'jsonl'): Batches {
   const positions = new Map<string, number>();
   const rowOf = (record: Located): Row => {
     const { line } = record;

@@ -4,7 +4,7 @@ import { parseMoment } from '../columns/dates.ts';
 import { parseNumber } from '../columns/numbers.ts';
 import { looksLikeValue } from '../columns/profile.ts';
 import { MAX_COLUMNS, SAMPLE_CHARACTERS } from '../limits.ts';
-import { type Batches, type Cell, ImportError, type Reading, type Row, shown, textOf } from '../reading.ts';
+import { type Batches, type Cell, ImportError, type ReadContext, type Row, shown, textOf } from '../reading.ts';
 
 const SAMPLE_ROWS = 200;
 const MAX_TITLE_ROWS = 50;
@@ -83,7 +83,10 @@ function isTotal(row: Row): boolean {
 }
 
 /** Yields the rows that are not blank and are below the skipped lines. The first batch is the sample. */
-async function* sampled(batches: Batches, { settings, notes }: Reading): AsyncGenerator<readonly SampledRow[], void> {
+async function* sampled(
+  batches: Batches,
+  { settings, notes }: ReadContext,
+): AsyncGenerator<readonly SampledRow[], void> {
   let rows: SampledRow[] = [];
   let followsBlank = false;
   let isSampling = true;
@@ -117,7 +120,7 @@ async function* sampled(batches: Batches, { settings, notes }: Reading): AsyncGe
 }
 
 /** Sets the column names, and returns the data rows of the sample. */
-function takeHeader(sample: readonly SampledRow[], reading: Reading): readonly SampledRow[] {
+function takeHeader(sample: readonly SampledRow[], reading: ReadContext): readonly SampledRow[] {
   const { settings, notes, names } = reading;
   const head = sample.slice(0, SAMPLE_ROWS);
   const start = settings.skip === undefined && settings.header !== false ? tableStart(head) : 0;
@@ -143,7 +146,7 @@ function takeHeader(sample: readonly SampledRow[], reading: Reading): readonly S
   return data;
 }
 
-function refuseUnits(rows: readonly Row[], { settings }: Reading): void {
+function refuseUnits(rows: readonly Row[], { settings }: ReadContext): void {
   const [first] = rows;
   if (first === undefined || rows.length < 3 || hasValues(first) || !hasLabelAboveValues(rows)) return;
   const remedy = `leave it out with ${settings.option('skipFirst', 1)}, or keep it with ${settings.option('skipFirst', 0)}`;
@@ -155,7 +158,7 @@ function refuseUnits(rows: readonly Row[], { settings }: Reading): void {
 }
 
 /** In delimited text, a row of another length usually means a stray separator or a truncated file. */
-function checkLength({ line, cells }: Row, { names, settings, detected }: Reading): void {
+function checkLength({ line, cells }: Row, { names, settings, detected }: ReadContext): void {
   if (cells.length === names.length) return;
   const problem = `the row has ${cells.length} ${cells.length === 1 ? 'field' : 'fields'}, but the first row has ${names.length}`;
   if (cells.length > names.length) {
@@ -170,7 +173,7 @@ function checkLength({ line, cells }: Row, { names, settings, detected }: Readin
 }
 
 /** Yields the data rows. */
-export async function* tableRows(batches: Batches, reading: Reading): Batches {
+export async function* tableRows(batches: Batches, reading: ReadContext): Batches {
   const { settings, detected, notes } = reading;
   const checked = (rows: readonly Row[]): readonly Row[] => {
     if (detected.separator !== undefined) for (const row of rows) checkLength(row, reading);

@@ -1,7 +1,7 @@
 /** Guesses the encoding of text that is not Unicode. A guess is always reported, and a doubtful one is refused. */
 
 import iconv from 'iconv-lite';
-import { countLines, ImportError, type Reading, shown } from '../reading.ts';
+import { countLines, ImportError, type ReadContext, shown } from '../reading.ts';
 
 /** The detector's statistics need this many bytes outside ASCII. */
 const MIN_EVIDENCE_BYTES = 100;
@@ -15,7 +15,7 @@ const NOT_WESTERN =
   /\ufffd|[^\0-\x7f«»“”„\xa0]{3}|[a-z][^\0-\x7fß-ÿœ’´–—…·\xa0\xad][a-z]|[a-z][À-ÞŠŽŒŸ]|[A-Z][^\0-\x7fß-ÿœ’´\xa0][a-z]|[ÂÃ][\x80-\xbf]|[ƒ†‡ˆ‰¤¦¨¯¸]/;
 
 export async function guessLegacyEncoding(
-  { settings, notes }: Reading,
+  { settings, notes }: ReadContext,
   bytes: Buffer,
   firstLine: number,
 ): Promise<string> {

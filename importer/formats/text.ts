@@ -6,7 +6,7 @@ import { TextDecoder } from 'node:util';
 import { createGunzip } from 'node:zlib';
 import iconv from 'iconv-lite';
 import { CHUNK_BYTES } from '../limits.ts';
-import { countLines, ImportError, type Reading } from '../reading.ts';
+import { countLines, ImportError, type ReadContext } from '../reading.ts';
 import { guessLegacyEncoding } from './legacy-encoding.ts';
 
 const BYTE_ORDER_MARKS = [
@@ -18,7 +18,7 @@ const BYTE_ORDER_MARKS = [
 ] as const;
 const REPLACEMENT = '\ufffd';
 
-export async function* fileChunks(reading: Reading): AsyncGenerator<Buffer, void> {
+export async function* fileChunks(reading: ReadContext): AsyncGenerator<Buffer, void> {
   const { file, settings } = reading;
   for (let at = 0; at < file.sizeBytes; ) {
     settings.signal?.throwIfAborted();
@@ -30,7 +30,7 @@ export async function* fileChunks(reading: Reading): AsyncGenerator<Buffer, void
   }
 }
 
-async function* plainChunks(reading: Reading): AsyncGenerator<Buffer, void> {
+async function* plainChunks(reading: ReadContext): AsyncGenerator<Buffer, void> {
   const [first, second] = await reading.file.read(0, Math.min(2, reading.file.sizeBytes));
   if (first !== 0x1f || second !== 0x8b) return yield* fileChunks(reading);
   const source = Readable.from(fileChunks(reading), { objectMode: false });
@@ -94,11 +94,11 @@ function otherDecoding(encoding: iconv.Encoding): Decode {
 }
 
 class Decoder {
-  readonly #reading: Reading;
+  readonly #reading: ReadContext;
   readonly #encoding: iconv.Encoding;
   readonly #decode: Decode;
 
-  constructor(reading: Reading, encoding: string) {
+  constructor(reading: ReadContext, encoding: string) {
     if (!(iconv.encodingExists(encoding) as boolean)) throw new ImportError(`there is no encoding called ${encoding}`);
     this.#reading = reading;
     this.#encoding = encoding;
@@ -126,7 +126,7 @@ class Decoder {
  * Yields the text without its byte-order mark. Most encodings agree on ASCII, so the choice is put off until the first chunk that has
  * other bytes.
  */
-export async function* textChunks(reading: Reading): AsyncGenerator<string, void> {
+export async function* textChunks(reading: ReadContext): AsyncGenerator<string, void> {
   const chunks = plainChunks(reading);
   let decoder: Decoder | undefined;
   let line = 1;

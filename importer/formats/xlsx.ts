@@ -8,7 +8,7 @@ import {
   MAX_SHEET_BYTES,
   MAX_WORKBOOK_BYTES,
 } from '../limits.ts';
-import { type Batches, type Cell, ImportError, type Reading, type Row, shown } from '../reading.ts';
+import { type Batches, type Cell, ImportError, type ReadContext, type Row, shown } from '../reading.ts';
 import { isoCell, type NumberFormat, numberCell, numberFormat } from './xlsx-numbers.ts';
 import { type Attributes, type XmlHandler, ZippedXml } from './zipped-xml.ts';
 
@@ -90,7 +90,7 @@ async function readFormats(zip: ZippedXml, path: string | undefined): Promise<re
   return formats;
 }
 
-async function openWorkbook({ file }: Reading): Promise<Workbook> {
+async function openWorkbook({ file }: ReadContext): Promise<Workbook> {
   if (file.sizeBytes > MAX_WORKBOOK_BYTES)
     throw new ImportError(`the workbook exceeds the limit of ${MAX_WORKBOOK_BYTES} bytes`);
   const bytes = await file.read(0, file.sizeBytes);
@@ -230,7 +230,7 @@ async function sheetWithTable(workbook: Workbook): Promise<Sheet | undefined> {
   return filled ?? visible[0];
 }
 
-export async function* xlsxRows(reading: Reading): Batches {
+export async function* xlsxRows(reading: ReadContext): Batches {
   const { settings, notes } = reading;
   const workbook = await openWorkbook(reading);
   const { sheets, zip } = workbook;

@@ -41,7 +41,7 @@ const RULE_CHANGE = z.object({
   isTrial: z.boolean().optional(),
 });
 
-const QUESTION = z.discriminatedUnion('kind', [
+const ADMIN_REQUEST = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['health', 'stores', 'operators', 'schedulers', 'settings', 'safe-points', 'hot-stores']) }),
   z.object({ kind: z.enum(['remove-store', 'keep-store', 'why-store']), storeId: id }),
   z.object({ kind: z.literal('regions'), limit: id, storeId: id.optional(), fault: z.enum(REGION_FAULTS).optional() }),
@@ -79,13 +79,13 @@ const QUESTION = z.discriminatedUnion('kind', [
 ]);
 
 export type AdminOperator = Readonly<z.infer<typeof OPERATOR>>;
-export type RuleChangeQuestion = Readonly<z.infer<typeof RULE_CHANGE>>;
-export type AdminQuestion = Readonly<z.infer<typeof QUESTION>>;
+export type RuleChangeRequest = Readonly<z.infer<typeof RULE_CHANGE>>;
+export type AdminRequest = Readonly<z.infer<typeof ADMIN_REQUEST>>;
 
 /** Parses an administration request. Throws PdError 'invalid-value' if it is malformed or unknown to this version. */
-export function parseQuestion(json: string): AdminQuestion {
+export function parseAdminRequest(json: string): AdminRequest {
   try {
-    return QUESTION.parse(JSON.parse(json));
+    return ADMIN_REQUEST.parse(JSON.parse(json));
   } catch (error) {
     reportIfBug(error);
     return refuse('the administration request is malformed or not supported by this version of PD');

@@ -10,13 +10,13 @@ import { PdError } from '../protocol/messages.ts';
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
 import type { StoreTrouble } from '../protocol/store-trouble.ts';
-import type { LossAnswer } from '../recovery/recovery.ts';
+import type { DataLossReport } from '../recovery/recovery.ts';
 import type { Reason } from '../schedule/explain-region.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import type { RuleGroupJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
 import type { StoreCondition } from '../schedule/store-condition.ts';
-import type { AdminQuestion } from './admin-requests.ts';
+import type { AdminRequest } from './admin-requests.ts';
 
 /** Region keys in hexadecimal; an empty end is the end of the key space. */
 export interface HexRange {
@@ -32,7 +32,7 @@ export type PlacementState = 'scheduled' | 'in-progress' | 'pending';
 
 export const FLOW_KINDS = ['read', 'write'] as const;
 
-export interface StoreAnswer
+export interface StoreResponse
   extends Pick<
     StoreDescriptor,
     'storeId' | 'address' | 'statusAddress' | 'version' | 'labels' | 'startedAtMs' | 'lastHeartbeatMs'
@@ -47,17 +47,17 @@ export interface StoreAnswer
   readonly capacityBytes: number | null;
   readonly availableBytes: number | null;
   /** The worst first. Earlier versions of PD send neither this field nor `syncMs`. */
-  readonly troubles?: readonly StoreTroubleAnswer[];
+  readonly troubles?: readonly StoreTroubleResponse[];
   /** The median duration of the store's recent Raft log syncs, or null if it has reported none. */
   readonly syncMs?: number | null;
 }
 
-export interface StoreTroubleAnswer extends StoreTrouble {
+export interface StoreTroubleResponse extends StoreTrouble {
   /** How long this PD leader has known of the trouble. */
   readonly forMs: number;
 }
 
-export interface RegionAnswer {
+export interface RegionResponse {
   readonly regionId: number;
   /** Region keys in hexadecimal; '' is the end of the key space. */
   readonly startKey: string;
@@ -75,7 +75,7 @@ export interface RegionAnswer {
   readonly faults: readonly RegionFault[];
 }
 
-export interface SchedulerAnswer {
+export interface SchedulerResponse {
   readonly name: string;
   readonly state: 'running' | 'paused';
   /** The maximum number of concurrent operators. `operators` is the current number. */
@@ -83,14 +83,14 @@ export interface SchedulerAnswer {
   readonly operators: number;
 }
 
-export interface SafePointAnswer {
+export interface SafePointResponse {
   /** Timestamps are strings because they do not fit in a JavaScript number. */
   readonly gcSafePoint: string;
   readonly txnSafePoint: string;
   readonly barriers: readonly { readonly name: string; readonly ts: string; readonly expiresAtMs: number | null }[];
 }
 
-export interface HotRegionAnswer {
+export interface HotRegionResponse {
   readonly regionId: number;
   readonly leaderStoreId: number | null;
   readonly storeIds: readonly number[];
@@ -105,7 +105,7 @@ export interface HotRegionAnswer {
  * The traffic of the regions that a store leads, from its last heartbeat. `hotLoad` is the load of all hot regions with
  * a peer on the store.
  */
-export interface HotStoreAnswer {
+export interface HotStoreResponse {
   readonly storeId: number;
   readonly readBytesPerSecond: number;
   readonly readKeysPerSecond: number;
@@ -116,13 +116,13 @@ export interface HotStoreAnswer {
   readonly hotLoad: number;
 }
 
-export interface ColumnarNodeAnswer {
+export interface ColumnarNodeResponse {
   /** The share number, starting at 1. */
   readonly share: number;
   readonly address: string;
 }
 
-export interface FeatureAnswer {
+export interface FeatureResponse {
   readonly activeVersion: number;
   readonly processes: readonly ProcessVersion[];
 }
@@ -137,52 +137,54 @@ export interface NoticeCursor {
   readonly sequence: number;
 }
 
-export interface NoticeAnswer {
+export interface NoticeResponse {
   readonly cursor: NoticeCursor;
   /** Null if PD does not know the request's cursor, so that notices may have been missed. */
   readonly topics: readonly string[] | null;
 }
 
 /** Returns how long PD may deliberately delay its response to a request. */
-export function longPollMsOf(question: AdminQuestion): number {
+export function longPollMsOf(question: AdminRequest): number {
   return question.kind === 'await-notices' && question.after !== undefined ? NOTICE_WAIT_MS : 0;
 }
 
-interface Answers {
-  readonly features: FeatureAnswer;
-  readonly 'activate-features': FeatureAnswer;
-  readonly 'await-notices': NoticeAnswer;
-  readonly 'hot-regions': readonly HotRegionAnswer[];
-  readonly 'hot-stores': readonly HotStoreAnswer[];
+interface ResponsesByKind {
+  readonly features: FeatureResponse;
+  readonly 'activate-features': FeatureResponse;
+  readonly 'await-notices': NoticeResponse;
+  readonly 'hot-regions': readonly HotRegionResponse[];
+  readonly 'hot-stores': readonly HotStoreResponse[];
   readonly health: ClusterHealth;
-  readonly stores: readonly StoreAnswer[];
+  readonly stores: readonly StoreResponse[];
   readonly operators: readonly OperatorRecord[];
-  readonly schedulers: readonly SchedulerAnswer[];
+  readonly schedulers: readonly SchedulerResponse[];
   readonly settings: Settings;
-  readonly 'safe-points': SafePointAnswer;
-  readonly regions: readonly RegionAnswer[];
-  readonly region: RegionAnswer;
+  readonly 'safe-points': SafePointResponse;
+  readonly regions: readonly RegionResponse[];
+  readonly region: RegionResponse;
   readonly 'why-store': readonly Reason[];
   readonly 'why-region': readonly Reason[];
   readonly set: Settings;
   readonly rules: readonly RuleGroupJson[];
   readonly 'placement-states': readonly PlacementState[];
-  readonly losses: LossAnswer;
+  readonly losses: DataLossReport;
   readonly recovery: RecoveryRecord | null;
-  readonly 'columnar-nodes': readonly ColumnarNodeAnswer[];
-  readonly 'join-columnar-node': readonly ColumnarNodeAnswer[];
+  readonly 'columnar-nodes': readonly ColumnarNodeResponse[];
+  readonly 'join-columnar-node': readonly ColumnarNodeResponse[];
 }
 
 /** The response type of a request. A command without a result returns null. */
-export type AdminAnswer<Kind extends AdminQuestion['kind']> = Kind extends keyof Answers ? Answers[Kind] : null;
+export type AdminResponse<Kind extends AdminRequest['kind']> = Kind extends keyof ResponsesByKind
+  ? ResponsesByKind[Kind]
+  : null;
 
 export interface PdAdmin {
   /** Rejects with PdError. */
-  ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>>;
+  ask<Question extends AdminRequest>(question: Question): Promise<AdminResponse<Question['kind']>>;
 }
 
 /** Asks for the feature versions. A PD that does not know the request is at the baseline. Rejects with PdError. */
-export async function askFeatures(pd: PdAdmin): Promise<FeatureAnswer> {
+export async function fetchFeatures(pd: PdAdmin): Promise<FeatureResponse> {
   try {
     return await pd.ask({ kind: 'features' });
   } catch (error) {

@@ -2,10 +2,10 @@
 
 import type { KeyRange } from '../../base/index.ts';
 import type { RegionStatistics } from '../protocol/messages.ts';
-import type { HotRegionAnswer } from './pd-admin.ts';
+import type { HotRegionResponse } from './pd-admin.ts';
 
 /** The size is 0 until the region's leader has measured it. Even an empty region then counts as 1 MiB. */
-export type RegionFigures = Pick<
+export type TikvRegionStats = Pick<
   RegionStatistics,
   'approximateBytes' | 'approximateKeys' | 'bytesWritten' | 'bytesRead'
 >;
@@ -18,7 +18,7 @@ export interface StoreBalance {
   readonly sizeMb: number | null;
 }
 
-export interface StoreFigures {
+export interface TikvStoreStats {
   /** Set if the store's heartbeats are overdue. */
   readonly trouble: 'disconnected' | 'down' | undefined;
   readonly leaders: StoreBalance;
@@ -26,9 +26,9 @@ export interface StoreFigures {
 }
 
 /** The maps are by id. Every call may reject with PdError. */
-export interface TikvPdFigures {
+export interface TikvPdStats {
   /** Returns the first `limit` regions that overlap a range of region keys. */
-  regions(range: KeyRange, limit: number): Promise<ReadonlyMap<number, RegionFigures>>;
-  stores(): Promise<ReadonlyMap<number, StoreFigures>>;
-  hotRegions(flow: string): Promise<readonly HotRegionAnswer[]>;
+  regions(range: KeyRange, limit: number): Promise<ReadonlyMap<number, TikvRegionStats>>;
+  stores(): Promise<ReadonlyMap<number, TikvStoreStats>>;
+  hotRegions(flow: string): Promise<readonly HotRegionResponse[]>;
 }

@@ -55,7 +55,7 @@ const HALF_LIFE_MS = 20_000;
 /** The weight of the first complete report after a split against the estimated rates. */
 const ESTIMATE_SHARE = 0.5;
 /** The hot thresholds, the same as in TiKV's PD. A region is hot if it reaches any of them. */
-const LEAST: Readonly<Record<FlowKind, FlowRate>> = {
+const HOT_THRESHOLDS: Readonly<Record<FlowKind, FlowRate>> = {
   read: { bytes: 8192, keys: 128, requests: 128 },
   write: { bytes: 1024, keys: 32, requests: 32 },
 };
@@ -171,8 +171,8 @@ export class HotRegions {
       change: undefined,
       isEstimated: false,
       noise: Math.round(noise + ((difference - noise) * share) / 2),
-      read: mixed('read', known?.read ?? COLD, rates.read, share),
-      write: mixed('write', known?.write ?? COLD, rates.write, share),
+      read: movingAverage('read', known?.read ?? COLD, rates.read, share),
+      write: movingAverage('write', known?.write ?? COLD, rates.write, share),
     };
     this.#set(regionId, next.read.degree + next.write.degree === 0 ? undefined : next);
   }
@@ -192,7 +192,7 @@ export class HotRegions {
     const { leader, noise } = region;
     if (leader !== undefined) this.#noises.set(leader, this.noiseOf(leader) + sign * noise);
     for (const storeId of region.stores) {
-      const work = sign * workOn(region, storeId);
+      const work = sign * loadOnStore(region, storeId);
       this.#loads.set(storeId, this.loadOf(storeId) + work);
       this.#totalLoad += work;
     }
@@ -204,14 +204,14 @@ function scaled({ bytes, keys, requests }: FlowRate, factor: number): FlowRate {
   return { bytes: scale(bytes), keys: scale(keys), requests: scale(requests) };
 }
 
-function mixed(kind: FlowKind, old: Heat, now: FlowRate, share: number): Heat {
+function movingAverage(kind: FlowKind, old: Heat, now: FlowRate, share: number): Heat {
   const mix = (before: number, after: number): number => Math.round(before + (after - before) * share);
   const rate = {
     bytes: mix(old.bytes, now.bytes),
     keys: mix(old.keys, now.keys),
     requests: mix(old.requests, now.requests),
   };
-  const least = LEAST[kind];
+  const least = HOT_THRESHOLDS[kind];
   const isMuch = rate.bytes >= least.bytes || rate.keys >= least.keys || rate.requests >= least.requests;
   return { ...rate, degree: isMuch ? old.degree + 1 : 0 };
 }
@@ -230,6 +230,6 @@ export function leaderWork(region: Rates): number {
  * Returns the load that a region puts on one of its stores. Every replica applies writes. The leader also serves reads
  * and validates writes.
  */
-export function workOn(region: HotRegion, storeId: StoreId): number {
+export function loadOnStore(region: HotRegion, storeId: StoreId): number {
   return writeWork(region) + (region.leader === storeId ? leaderWork(region) : 0);
 }

@@ -26,8 +26,8 @@ export function infoOfHeartbeat(heartbeat: RegionHeartbeat, heardAtMs = 0, known
     region,
     leader: region.peers.find(({ peerId, role }) => peerId === leader.peerId && role === leader.role) ?? leader,
     term: heartbeat.term,
-    downPeers: downPeers.length === 0 ? NOBODY : downPeers,
-    pendingPeers: pendingPeers.length === 0 ? NOBODY : pendingPeers,
+    downPeers: downPeers.length === 0 ? NO_PEERS : downPeers,
+    pendingPeers: pendingPeers.length === 0 ? NO_PEERS : pendingPeers,
     approximateBytes: heartbeat.approximateBytes,
     approximateKeys: heartbeat.approximateKeys,
     bytesWritten: heartbeat.bytesWritten,
@@ -39,7 +39,7 @@ export function infoOfHeartbeat(heartbeat: RegionHeartbeat, heardAtMs = 0, known
   };
 }
 
-const NOBODY: readonly never[] = [];
+const NO_PEERS: readonly never[] = [];
 
 function isSameRegion(a: Region, b: Region): boolean {
   if (a.epoch.version !== b.epoch.version || a.epoch.confVer !== b.epoch.confVer) return false;
@@ -52,13 +52,13 @@ function isSameRegion(a: Region, b: Region): boolean {
 }
 
 /** Builds the record for a region without a heartbeat: one that was loaded from disk or reported by a split. */
-export function unheardInfo(region: Region, leader: PeerDescriptor | undefined): RegionInfo {
+export function infoWithoutHeartbeat(region: Region, leader: PeerDescriptor | undefined): RegionInfo {
   return {
     region,
     leader,
     term: 0,
-    downPeers: NOBODY,
-    pendingPeers: NOBODY,
+    downPeers: NO_PEERS,
+    pendingPeers: NO_PEERS,
     approximateBytes: 0,
     approximateKeys: 0,
     bytesWritten: 0,

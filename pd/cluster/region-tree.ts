@@ -30,7 +30,7 @@ export class RegionTree {
   readonly #byId = new Map<RegionId, RegionEntry>();
   readonly #byStart = new BTree<Key, RegionEntry>(undefined, compareKeys);
   readonly #stores = new Map<StoreId, StoreRegions>();
-  #heardCount = 0;
+  #reportedCount = 0;
 
   get size(): number {
     return this.#byId.size;
@@ -131,7 +131,7 @@ export class RegionTree {
 
   /** The number of regions for which this PD instance has received a heartbeat. */
   get heardCount(): number {
-    return this.#heardCount;
+    return this.#reportedCount;
   }
 
   /** True if the known regions cover the whole key space. */
@@ -151,8 +151,8 @@ export class RegionTree {
   #update(entry: RegionEntry, info: RegionInfo): void {
     const known = entry.info;
     entry.info = info;
-    if (known.isHeard !== info.isHeard) this.#heardCount += info.isHeard ? 1 : -1;
-    if (isSamePlace(known, info)) {
+    if (known.isHeard !== info.isHeard) this.#reportedCount += info.isHeard ? 1 : -1;
+    if (hasSamePlacement(known, info)) {
       const bytes = weightOf(info) - weightOf(known);
       if (bytes !== 0) for (const { storeId } of info.region.peers) this.#regionsOn(storeId).peerBytes += bytes;
       return;
@@ -165,14 +165,14 @@ export class RegionTree {
     const entry = { info };
     this.#byId.set(info.region.regionId, entry);
     this.#byStart.set(info.region.range.start, entry);
-    if (info.isHeard) this.#heardCount++;
+    if (info.isHeard) this.#reportedCount++;
     this.#add(entry);
   }
 
   #remove(info: RegionInfo): void {
     const { regionId, range } = info.region;
     assert(this.#byId.delete(regionId) && this.#byStart.delete(range.start), 'both indexes hold the same regions');
-    if (info.isHeard) this.#heardCount--;
+    if (info.isHeard) this.#reportedCount--;
     this.#subtract(info);
   }
 
@@ -216,7 +216,7 @@ function hasSameRange(a: Region, b: Region): boolean {
 }
 
 /** Returns true if both records are known to add to the same per-store counts of peers, leaders and pending peers. */
-function isSamePlace(a: RegionInfo, b: RegionInfo): boolean {
+function hasSamePlacement(a: RegionInfo, b: RegionInfo): boolean {
   if (a.region !== b.region || a.leader?.storeId !== b.leader?.storeId) return false;
   return a.pendingPeers.length === 0 && b.pendingPeers.length === 0;
 }

@@ -36,15 +36,15 @@ export class StoreRegions implements StoreLoad {
 /** A map of regions that can be iterated round-robin, a few at a time. */
 export class RoundRobinRegions extends Map<RegionId, RegionEntry> {
   /** The iterator stays valid while the map changes. New entries are added at its end. */
-  #turn: IterableIterator<RegionEntry> | undefined;
+  #cursor: IterableIterator<RegionEntry> | undefined;
 
   /** Yields at most `limit` distinct regions, continuing where the previous call stopped. */
   *forEachSequentially(limit: number): Generator<RegionInfo> {
     for (let left = Math.min(limit, this.size); left > 0; left--) {
-      let next = this.#turn?.next();
+      let next = this.#cursor?.next();
       if (next === undefined || next.done === true) {
-        this.#turn = this.values();
-        next = this.#turn.next();
+        this.#cursor = this.values();
+        next = this.#cursor.next();
       }
       if (next.done === true) return;
       yield next.value.info;

@@ -47,7 +47,7 @@ export function withStore(
     );
   }
   const next = new Map(stores);
-  const holder = holderOf(stores, address);
+  const holder = storeAtAddress(stores, address);
   if (holder !== undefined && holder.storeId !== storeId) {
     checkDisplaced(holder);
     if (known === undefined) next.set(holder.storeId, { ...holder, state: 'tombstone' });
@@ -56,7 +56,7 @@ export function withStore(
 }
 
 /** Returns the store that started last at an address. */
-function holderOf(stores: Stores, address: string): StoreDescriptor | undefined {
+function storeAtAddress(stores: Stores, address: string): StoreDescriptor | undefined {
   const there = [...stores.values()].filter((store) => store.state !== 'tombstone' && store.address === address);
   return there.sort((a, b) => b.startedAtMs - a.startedAtMs)[0];
 }
@@ -65,7 +65,7 @@ function holderOf(stores: Stores, address: string): StoreDescriptor | undefined 
  * Returns whether the store is registered with this address and these labels. PD relies on no other field of the
  * descriptor.
  */
-export function isKnownThere(stores: Stores, { storeId, address, labels }: StoreDescriptor): boolean {
+export function isRegisteredAtAddress(stores: Stores, { storeId, address, labels }: StoreDescriptor): boolean {
   const known = stores.get(storeId);
   return known?.address === address && JSON.stringify(known.labels) === JSON.stringify(labels);
 }

@@ -18,7 +18,7 @@ export interface ClusterHealth {
 const MAX_NAMED_IDS = 5;
 const MAX_LISTED_REGIONS = 100;
 /** A survey of the regions is reused for a time that grows with their number, so that PD's load stays small. */
-const SURVEY_LASTS_MS_PER_REGION = 0.25;
+const SURVEY_TTL_MS_PER_REGION = 0.25;
 
 const TROUBLES: Readonly<Record<StoreTroubleKind, readonly [condition: Condition, predicate: string]>> = {
   failed: ['store-failed', 'has failed'],
@@ -42,7 +42,7 @@ export class HealthReporter {
 
   report(view: ClusterView): ClusterHealth {
     if (this.#last === undefined || view.nowMs >= this.#last.untilMs) {
-      const untilMs = view.nowMs + Math.floor(view.regions.size * SURVEY_LASTS_MS_PER_REGION);
+      const untilMs = view.nowMs + Math.floor(view.regions.size * SURVEY_TTL_MS_PER_REGION);
       this.#last = { survey: surveyRegions(view), untilMs };
     }
     const { survey } = this.#last;

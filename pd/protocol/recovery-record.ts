@@ -47,9 +47,9 @@ export interface RecoveryRecord {
 }
 
 /** These limits keep the record small, regardless of how much was lost. */
-export const MAX_NOTED_REGIONS = 1000;
-const MAX_NOTED_STEPS = 100;
+export const MAX_RECORDED_REGIONS = 1000;
+const MAX_RECORDED_STEPS = 100;
 
 export function withStep(record: RecoveryRecord, atMs: number, text: string): RecoveryRecord {
-  return { ...record, steps: [...record.steps, { atMs, text }].slice(-MAX_NOTED_STEPS) };
+  return { ...record, steps: [...record.steps, { atMs, text }].slice(-MAX_RECORDED_STEPS) };
 }

@@ -11,7 +11,7 @@
  */
 
 import { groupBy, type Key, type KeyRange, type RegionId, type StoreId } from '../../base/index.ts';
-import { unheardInfo } from '../cluster/region-info.ts';
+import { infoWithoutHeartbeat } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { Region } from '../protocol/meta.ts';
 import type { Inventory, ReplicaReport } from '../protocol/recovery-orders.ts';
@@ -22,7 +22,7 @@ interface Replica extends ReplicaReport {
 }
 
 /** A region that lost its quorum, and the replica from which it is recovered. */
-export interface Survival {
+export interface SurvivingRegion {
   readonly region: Region;
   readonly from: Replica;
 }
@@ -35,8 +35,8 @@ export interface Gap {
 }
 
 export interface RecoveryPlan {
-  readonly lead: readonly Survival[];
-  readonly shrink: readonly Survival[];
+  readonly lead: readonly SurvivingRegion[];
+  readonly shrink: readonly SurvivingRegion[];
   readonly remove: readonly Replica[];
   readonly gaps: readonly Gap[];
   /** True if there is nothing left to do or to wait for. */
@@ -50,8 +50,8 @@ export function planRecovery(inventories: ReadonlyMap<StoreId, Inventory>): Reco
   const isThere = (storeId: StoreId): boolean => inventories.has(storeId);
   const byRegion = groupBy(replicas, ({ region }) => region.regionId);
   const newest = newestRegions(replicas);
-  const lead: Survival[] = [];
-  const shrink: Survival[] = [];
+  const lead: SurvivingRegion[] = [];
+  const shrink: SurvivingRegion[] = [];
   for (const { region } of newest.values()) {
     if (hasMajority(region, isThere)) continue;
     const known = byRegion.get(region.regionId) ?? [];
@@ -74,7 +74,7 @@ function newestRegions(replicas: readonly Replica[]): RegionTree {
   known.sort(({ region: { epoch: a } }, { region: { epoch: b } }) => b.version - a.version || b.confVer - a.confVer);
   for (const { region } of known) {
     if (tree.get(region.regionId) !== undefined || tree.scan(region.range, 1).length > 0) continue;
-    tree.put(unheardInfo(region, undefined));
+    tree.put(infoWithoutHeartbeat(region, undefined));
   }
   return tree;
 }
@@ -111,7 +111,7 @@ function gapsBetween(tree: RegionTree, stores: readonly StoreId[]): readonly Gap
 }
 
 /** Returns whether any remaining replica overlaps the range. */
-export function isTaken({ start, end }: KeyRange, inventories: ReadonlyMap<StoreId, Inventory>): boolean {
+export function isRangeOccupied({ start, end }: KeyRange, inventories: ReadonlyMap<StoreId, Inventory>): boolean {
   for (const { replicas } of inventories.values()) {
     for (const { region } of replicas) {
       if (region.peers.length === 0) continue;
@@ -122,6 +122,6 @@ export function isTaken({ start, end }: KeyRange, inventories: ReadonlyMap<Store
   return false;
 }
 
-export function regionIdsOn(storeId: StoreId, survivals: readonly Survival[]): readonly RegionId[] {
+export function regionIdsOn(storeId: StoreId, survivals: readonly SurvivingRegion[]): readonly RegionId[] {
   return survivals.flatMap(({ region, from }) => (from.storeId === storeId ? [region.regionId] : []));
 }

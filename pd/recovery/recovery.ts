@@ -21,11 +21,18 @@ import { type Stores, withStoreState } from '../cluster/store-rules.ts';
 import { PdError } from '../protocol/messages.ts';
 import { compareEpochs, type Region } from '../protocol/meta.ts';
 import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
-import { type LostRegion, MAX_NOTED_REGIONS, type RecoveryRecord, withStep } from '../protocol/recovery-record.ts';
+import { type LostRegion, MAX_RECORDED_REGIONS, type RecoveryRecord, withStep } from '../protocol/recovery-record.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
 import type { DurableState } from '../state/durable-state.ts';
-import { type Gap, isTaken, planRecovery, type RecoveryPlan, regionIdsOn, type Survival } from './plan.ts';
+import {
+  type Gap,
+  isRangeOccupied,
+  planRecovery,
+  type RecoveryPlan,
+  regionIdsOn,
+  type SurvivingRegion,
+} from './plan.ts';
 
 export interface RecoveryHost {
   readonly logger: Logger | undefined;
@@ -38,7 +45,7 @@ export interface RecoveryHost {
 }
 
 /** The response to a 'losses' request. */
-export interface LossAnswer {
+export interface DataLossReport {
   readonly lostStores: readonly { readonly storeId: number; readonly address: string }[];
   /** The stores that have not reported their replicas yet. No regions are listed until all have. */
   readonly waitingFor: readonly { readonly storeId: number; readonly address: string; readonly isSilent: boolean }[];
@@ -62,10 +69,10 @@ interface Survey {
 /** The timeout of a round. A store reports within ten seconds and needs about as long to execute an order. */
 const ROUND_LIMIT_MS = 120_000;
 /** The timeout for a recovery without progress, such as when regions wait for each other. Each new step restarts it. */
-const STANDSTILL_LIMIT_MS = 300_000;
+const NO_PROGRESS_TIMEOUT_MS = 300_000;
 /** Reports older than this are collected again before a decision is based on them. */
 const SURVEY_LIFE_MS = 120_000;
-const EVERYTHING: KeyRange = { start: '' as Key };
+const FULL_KEY_RANGE: KeyRange = { start: '' as Key };
 
 export class Recovery {
   readonly #host: RecoveryHost;
@@ -79,7 +86,7 @@ export class Recovery {
     this.#host = host;
     if (!this.isRunning) return;
     // The descriptors known to PD may be newer than the surviving replicas.
-    host.view().regions.forget(EVERYTHING);
+    host.view().regions.forget(FULL_KEY_RANGE);
     this.#progressAtMs = host.nowMs();
     this.#round = this.#newRound(this.#live(), () => ({}));
   }
@@ -120,7 +127,7 @@ export class Recovery {
    * Reports what abandoning these stores would lose. An empty list selects the unreachable stores that regions need for
    * a quorum. Throws PdError 'invalid-value' if a store is alive.
    */
-  losses(storeIds: readonly StoreId[]): LossAnswer {
+  losses(storeIds: readonly StoreId[]): DataLossReport {
     if (this.isRunning) throw new PdError('invalid-value', 'a recovery is in progress: `recover --status` shows it');
     const lost = this.#checked(storeIds);
     const { stores } = this.#host.state();
@@ -138,7 +145,7 @@ export class Recovery {
       return { ...none, waitingFor };
     }
     const regions = this.#lostRegions(planRecovery(round.inventories));
-    return { ...none, regionCount: regions.length, regions: regions.slice(0, MAX_NOTED_REGIONS) };
+    return { ...none, regionCount: regions.length, regions: regions.slice(0, MAX_RECORDED_REGIONS) };
   }
 
   /**
@@ -184,7 +191,7 @@ export class Recovery {
   #checked(storeIds: readonly StoreId[]): readonly StoreId[] {
     const { stores } = this.#host.state();
     const view = this.#host.view();
-    const unheard = [...view.stores.keys()].filter((storeId) => isUnheard(view, storeId));
+    const unheard = [...view.stores.keys()].filter((storeId) => lacksHeartbeat(view, storeId));
     if (unheard.length > 0) {
       const text = `the new PD leader has no heartbeat from ${storesText(unheard)} yet; try again shortly`;
       throw new PdError('unavailable', text);
@@ -250,8 +257,8 @@ export class Recovery {
     const { lead, shrink, remove } = plan;
     const isLast = lead.length + shrink.length + remove.length === 0;
     const create = isLast ? await this.#emptyRegions(plan.gaps, round.inventories) : [];
-    await this.#note(describe(plan, create));
-    if (this.#host.nowMs() - this.#progressAtMs > STANDSTILL_LIMIT_MS) {
+    await this.#recordStep(describe(plan, create));
+    if (this.#host.nowMs() - this.#progressAtMs > NO_PROGRESS_TIMEOUT_MS) {
       await this.#end('some regions are making no progress; see the logs of the stores');
       return;
     }
@@ -271,7 +278,7 @@ export class Recovery {
   }
 
   async #emptyRegions(gaps: readonly Gap[], inventories: ReadonlyMap<StoreId, Inventory>): Promise<readonly Region[]> {
-    const free = gaps.filter(({ range }) => !isTaken(range, inventories));
+    const free = gaps.filter(({ range }) => !isRangeOccupied(range, inventories));
     if (free.length === 0) return [];
     const firstId = await this.#host.allocateIds(2 * free.length);
     const version = (this.record?.lastVersion ?? 0) + 1;
@@ -290,7 +297,7 @@ export class Recovery {
   }
 
   /** Records a step, unless it is the same as the previous one. */
-  async #note(text: string): Promise<void> {
+  async #recordStep(text: string): Promise<void> {
     if (this.record?.steps.at(-1)?.text === text) return;
     this.#progressAtMs = this.#host.nowMs();
     this.#host.logger?.warn({ step: text }, 'unsafe recovery: starting the next step');
@@ -334,7 +341,7 @@ export class Recovery {
 }
 
 /** Returns whether the store has sent no heartbeat to this PD leader but has not timed out yet. */
-function isUnheard(view: ClusterView, storeId: StoreId): boolean {
+function lacksHeartbeat(view: ClusterView, storeId: StoreId): boolean {
   return view.stores.get(storeId)?.heartbeat === undefined && !isMissing(view, storeId);
 }
 
@@ -350,7 +357,7 @@ function withoutStores(stores: Stores, lost: readonly StoreId[]): Stores {
 
 /** Returns the stores that have a peer in these regions but did not survive, including those abandoned earlier. */
 function lostStoresOf(
-  survivals: readonly Survival[],
+  survivals: readonly SurvivingRegion[],
   inventories: ReadonlyMap<StoreId, Inventory>,
 ): readonly StoreId[] {
   const members = survivals.flatMap(({ region, from }) => [...region.peers, ...from.region.peers]);

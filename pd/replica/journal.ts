@@ -17,7 +17,7 @@ import { entryFromProto, entryToProto, snapshotFromProto, snapshotToProto } from
 import { JournalEnd, type JournalPosition } from './journal-end.ts';
 import { JOURNAL_BYTES } from './limits.ts';
 
-export interface Round {
+export interface JournalRecord {
   readonly hardState: HardState;
   readonly snapshot?: Snapshot | undefined;
   readonly entries: readonly Entry[];
@@ -30,14 +30,14 @@ const MAGIC = 0x53504401;
 const PREFIX_BYTES = 8;
 
 interface StoredFile extends JournalPosition {
-  readonly rounds: readonly Round[];
+  readonly rounds: readonly JournalRecord[];
   /** True if an intact record follows the first damaged one, which a torn write cannot cause. */
   readonly hasHole: boolean;
 }
 
 export interface OpenedJournal {
   readonly journal: Journal;
-  readonly rounds: readonly Round[];
+  readonly rounds: readonly JournalRecord[];
   /** Names the file and the problem if durable records are missing from `rounds`. */
   readonly damage: string | undefined;
 }
@@ -82,7 +82,7 @@ export class Journal {
    * Switches to the other file and writes `round`, which must hold the full state. After a failure, `begin` must be
    * called again before `append`.
    */
-  async begin(round: Round): Promise<void> {
+  async begin(round: JournalRecord): Promise<void> {
     const number = this.#number + 1;
     const path = pathOf(this.#directory, number % 2);
     const header = headerOf(number);
@@ -109,7 +109,7 @@ export class Journal {
   }
 
   /** Resolves when the record is durable. After a failure, only the same record may be appended next. */
-  async append(round: Round): Promise<void> {
+  async append(round: JournalRecord): Promise<void> {
     if (this.#file === undefined) throw new DiskError('EIO', 'the PD journal is not open for writing');
     const record = recordOf(this.#number, round);
     await this.#file.writeDurably(this.#end, [record]);
@@ -149,7 +149,7 @@ function headerOf(number: number): Buffer {
   return header;
 }
 
-function recordOf(number: number, { hardState, snapshot, entries }: Round): Buffer {
+function recordOf(number: number, { hardState, snapshot, entries }: JournalRecord): Buffer {
   const { term, vote, commit } = hardState;
   const payload = encodeMessage(pdmemberpb.Round, {
     hardState: { term: BigInt(term), vote: BigInt(vote), commit: BigInt(commit) },
@@ -169,10 +169,10 @@ async function readFile(disk: Disk, path: string): Promise<StoredFile | undefine
   const bytes = Buffer.from(contents.buffer, contents.byteOffset, contents.byteLength);
   const number = bytes.readDoubleBE(4);
   if (!headerOf(number).equals(bytes.subarray(0, HEADER_BYTES))) return undefined;
-  const rounds: Round[] = [];
+  const rounds: JournalRecord[] = [];
   let end = HEADER_BYTES;
   for (let payload = payloadAt(bytes, end, number); payload !== undefined; payload = payloadAt(bytes, end, number)) {
-    rounds.push(roundOf(payload));
+    rounds.push(decodeRecord(payload));
     end += PREFIX_BYTES + payload.length;
   }
   const nextAt = end + PREFIX_BYTES > bytes.length ? end : end + PREFIX_BYTES + bytes.readUInt32BE(end);
@@ -189,7 +189,7 @@ function payloadAt(bytes: Buffer, at: number, number: number): Buffer | undefine
   return isIntact ? payload : undefined;
 }
 
-function roundOf(payload: Uint8Array): Round {
+function decodeRecord(payload: Uint8Array): JournalRecord {
   const { hardState, snapshot, entries } = pdmemberpb.Round.decode(payload);
   return {
     hardState: {

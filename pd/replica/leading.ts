@@ -8,7 +8,7 @@ import { BoundedOracle } from '../server/bounded-oracle.ts';
 import { type DurableState, StateKeeper } from '../state/durable-state.ts';
 import { notLeading, type Replica } from './replica.ts';
 import { changeBetween } from './shared-map.ts';
-import { boundInMap, mapOfState, newBound } from './shared-state.ts';
+import { mapOfState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
 
 /**
  * The cluster state as changed by this leader. It is the only writer in its term, so each change is computed from the
@@ -37,8 +37,8 @@ export class LeaderOracle extends BoundedOracle {
   readonly #term: number;
 
   constructor(replica: Replica, clock: Clock) {
-    super(clock, boundInMap(replica.map), {
-      save: (boundMs) => replica.write(newBound(boundMs)),
+    super(clock, tsoBoundInMap(replica.map), {
+      save: (boundMs) => replica.write(tsoBoundChange(boundMs)),
       close: () => Promise.resolve(),
     });
     this.#replica = replica;

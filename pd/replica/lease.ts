@@ -15,29 +15,29 @@ const CONTEXT_BYTES = 24;
 export class Lease {
   readonly #node: RawNode;
   readonly #nowMs: () => number;
-  readonly #isAlone: () => boolean;
+  readonly #isOnlyVoter: () => boolean;
   #untilMs = 0;
   #electedAtMs = 0;
   /** The term that `#untilMs` belongs to. */
   #term = 0;
   #rounds = 0;
-  #handedOverIn = 0;
+  #transferTerm = 0;
 
   /** The only voter of a group (`isAlone`) needs no lease, because no other member can be elected. */
   constructor(node: RawNode, nowMs: () => number, isAlone: () => boolean) {
     this.#node = node;
     this.#nowMs = nowMs;
-    this.#isAlone = isAlone;
+    this.#isOnlyVoter = isAlone;
   }
 
   get isHeld(): boolean {
     const { isLeader, term } = this.#node;
-    return isLeader && (this.#isAlone() || (term === this.#term && this.#nowMs() < this.#untilMs));
+    return isLeader && (this.#isOnlyVoter() || (term === this.#term && this.#nowMs() < this.#untilMs));
   }
 
   /** Call this before Raft's tick, so that the heartbeats of that tick renew the lease. */
   tick(): void {
-    if (this.#node.beatsNext && !this.#isAlone()) this.#node.readIndexWithHeartbeat(this.#newRound());
+    if (this.#node.beatsNext && !this.#isOnlyVoter()) this.#node.readIndexWithHeartbeat(this.#newRound());
   }
 
   /** Call this when the node has become leader, before it sends its first messages. */
@@ -51,7 +51,7 @@ export class Lease {
    */
   begin(): void {
     const { term } = this.#node;
-    if (this.#isAlone() || term === this.#handedOverIn) return;
+    if (this.#isOnlyVoter() || term === this.#transferTerm) return;
     this.#untilMs = this.#electedAtMs + LEASE_MS;
     this.#term = term;
     this.#node.readIndex(this.#newRound());
@@ -62,13 +62,13 @@ export class Lease {
     if (context.byteLength !== CONTEXT_BYTES) return;
     const buffer = Buffer.from(context.buffer, context.byteOffset, context.byteLength);
     const term = buffer.readDoubleBE(0);
-    if (term !== this.#node.term || term === this.#handedOverIn) return;
+    if (term !== this.#node.term || term === this.#transferTerm) return;
     this.#untilMs = buffer.readDoubleBE(16) + LEASE_MS;
     this.#term = term;
   }
 
   handOver(): void {
-    this.#handedOverIn = this.#node.term;
+    this.#transferTerm = this.#node.term;
     this.#untilMs = 0;
   }
 

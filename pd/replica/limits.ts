@@ -3,7 +3,7 @@
 /** The duration of one Raft tick. */
 export const TICK_MS = 50;
 /** Overdue ticks run at most this many at a time, so that messages from the leader are processed in between. */
-export const MAX_TICKS_AT_ONCE = 2;
+export const MAX_TICKS_PER_TIMER = 2;
 /** The maximum number of overdue ticks that are made up for. Any others are dropped. */
 export const MAX_LATE_TICKS = 10;
 /** The interval between the leader's heartbeats. */
@@ -20,7 +20,7 @@ export const ELECTION_TICKS = 20;
 /** A follower campaigns after a random further delay of up to this many ticks, which makes split votes rare. */
 export const ELECTION_SPREAD_TICKS = 6;
 /** The minimum time before a candidate repeats its vote requests. */
-export const ASK_AGAIN_TICKS = 4;
+export const VOTE_RETRY_TICKS = 4;
 /**
  * The duration of the leader lease, from sending the last heartbeat that a majority acknowledged. It is well below the
  * election timeout.
@@ -41,11 +41,11 @@ export const MAX_MEMBERS = 9;
 /** A member with less free disk space hands the leadership to one that has more. */
 export const MIN_FREE_DISK_BYTES = 16 << 20;
 /** The minimum interval between two attempts of an unfit leader to hand over. */
-export const EVACUATE_AGAIN_MS = 3000;
+export const LEADER_EVICTION_RETRY_MS = 3000;
 /** The ticks for which an unfit member does not campaign, so that another one wins. */
-export const UNFIT_ELECTION_TICKS = 2 * ELECTION_TICKS;
+export const UNHEALTHY_ELECTION_TICKS = 2 * ELECTION_TICKS;
 
 /** A member leads for at least this long before it hands over to the node with the clients. */
 export const MIN_LEADING_MS = 30_000;
 /** The pause after such a handover has failed, because each attempt interrupts the timestamps. */
-export const FOLLOW_AGAIN_MS = 300_000;
+export const AFFINITY_COOLDOWN_MS = 300_000;

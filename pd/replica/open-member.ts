@@ -19,11 +19,11 @@ import {
   markStateMoved,
   readStandaloneState,
 } from '../state/durable-state.ts';
-import { Journal, type OpenedJournal, type Round } from './journal.ts';
+import { Journal, type JournalRecord, type OpenedJournal } from './journal.ts';
 import type { Member } from './member.ts';
 import { mapInJournal } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
-import { mapOfState, newBound, newMember } from './shared-state.ts';
+import { mapOfState, newMember, tsoBoundChange } from './shared-state.ts';
 
 /** The format of a member file with a feature version. Releases that know no feature versions refuse it. */
 export const FORMAT = 2;
@@ -70,7 +70,7 @@ export type MemberInit =
 export interface OpenedMember {
   readonly self: Member;
   readonly journal: Journal;
-  readonly rounds: readonly Round[];
+  readonly rounds: readonly JournalRecord[];
 }
 
 interface StoredMember extends OpenedJournal {
@@ -151,8 +151,8 @@ export async function openMember(
       `${name} is a member of an existing cluster, but ${directory} is empty: remove the member, then start it with --join`,
     );
   }
-  const state = lone === undefined ? new Map<string, string>() : await mapOfLoneDriver(disk, directory, lone);
-  const first = beginning.kind === 'join' ? EMPTY_ROUND : firstRound(beginning.members, state);
+  const state = lone === undefined ? new Map<string, string>() : await mapOfStandalonePd(disk, directory, lone);
+  const first = beginning.kind === 'join' ? EMPTY_JOURNAL_RECORD : firstJournalRecord(beginning.members, state);
   return await begin(disk, directory, self, journal, first);
 }
 
@@ -161,7 +161,7 @@ async function begin(
   directory: string,
   self: Member,
   journal: Journal,
-  first: Round,
+  first: JournalRecord,
   source?: string,
 ): Promise<OpenedMember> {
   await journal.begin(first);
@@ -179,8 +179,8 @@ export async function recordFeatureVersion(disk: Disk, directory: string, featur
   await disk.replaceFile(path, Buffer.from(`${JSON.stringify({ ...record, format: FORMAT, featureVersion })}\n`));
 }
 
-async function mapOfLoneDriver(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
-  return withChange(mapOfState(state), newBound(await readBoundFile(disk, `${directory}/tso`)));
+async function mapOfStandalonePd(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
+  return withChange(mapOfState(state), tsoBoundChange(await readBoundFile(disk, `${directory}/tso`)));
 }
 
 async function rebuiltMember(
@@ -190,15 +190,15 @@ async function rebuiltMember(
   { journal, rounds }: Pick<OpenedMember, 'journal' | 'rounds'>,
   lone: DurableState | undefined,
 ): Promise<OpenedMember> {
-  const known = lone === undefined ? mapInJournal(rounds) : await mapOfLoneDriver(disk, directory, lone);
-  return await begin(disk, directory, self, journal, firstRound([self], await rebuild(known)), source);
+  const known = lone === undefined ? mapInJournal(rounds) : await mapOfStandalonePd(disk, directory, lone);
+  return await begin(disk, directory, self, journal, firstJournalRecord([self], await rebuild(known)), source);
 }
 
 /** A joining member starts with an empty log and receives the state from the leader. */
-const EMPTY_ROUND: Round = { hardState: { term: 0, vote: 0, commit: 0 }, entries: [] };
+const EMPTY_JOURNAL_RECORD: JournalRecord = { hardState: { term: 0, vote: 0, commit: 0 }, entries: [] };
 
 /** Returns the initial snapshot, which is identical on all members of the group. */
-function firstRound(members: readonly Member[], state: SharedMap): Round {
+function firstJournalRecord(members: readonly Member[], state: SharedMap): JournalRecord {
   const put = Object.assign({}, ...members.map((member) => newMember(member).put)) as MapChange['put'] & object;
   const voters = members.map(({ memberId }) => memberId).sort((a, b) => a - b);
   const data = encodeMap(withChange(state, { put }));

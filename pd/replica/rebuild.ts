@@ -18,9 +18,9 @@ import { decodeConfChange } from '../../raft/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import { type DurableState, newClusterState } from '../state/durable-state.ts';
-import type { Round } from './journal.ts';
+import type { JournalRecord } from './journal.ts';
 import { applyChange, decodeMap, type SharedMap, withChange } from './shared-map.ts';
-import { boundInMap, mapOfState, newBound, stateInMap, withoutMembers } from './shared-state.ts';
+import { mapOfState, stateInMap, tsoBoundChange, tsoBoundInMap, withoutMembers } from './shared-state.ts';
 
 /** What one store reports for the rebuild. */
 export interface StoreEvidence {
@@ -38,7 +38,7 @@ const TIME_MARGIN_MS = 10_000;
 const ID_MARGIN = 1_000_000_000;
 
 /** Applies all entries in a member's journal, including uncommitted ones, and returns the resulting map. */
-export function mapInJournal(rounds: readonly Round[]): SharedMap {
+export function mapInJournal(rounds: readonly JournalRecord[]): SharedMap {
   let map: SharedMap = new Map();
   for (const { snapshot, entries } of rounds) {
     if (snapshot !== undefined && snapshot.index > 0) map = decodeMap(snapshot.data);
@@ -79,9 +79,9 @@ export function rebuiltMap(known: SharedMap, witnesses: readonly StoreEvidence[]
     gc: { ...before.gc, gcSafePoint: safePoint, txnSafePoint: most(before.gc.txnSafePoint, safePoint) },
   };
   const seenMs = physicalMsOf(most(...witnesses.map(({ maxTs }) => maxTs)));
-  const boundMs = Math.max(boundInMap(known), seenMs) + TIME_MARGIN_MS;
+  const boundMs = Math.max(tsoBoundInMap(known), seenMs) + TIME_MARGIN_MS;
   const kept = withoutMembers(known);
-  return withChange(new Map([...kept, ...mapOfState(state)]), newBound(boundMs));
+  return withChange(new Map([...kept, ...mapOfState(state)]), tsoBoundChange(boundMs));
 }
 
 /**

@@ -26,22 +26,22 @@ import {
   type Storage,
 } from '../../raft/index.ts';
 import { PdError } from '../protocol/messages.ts';
-import type { Journal, Round } from './journal.ts';
+import type { Journal, JournalRecord } from './journal.ts';
 import { Lease } from './lease.ts';
 import {
-  ASK_AGAIN_TICKS,
   BUSY_REQUESTS_PER_TICK,
   ELECTION_SPREAD_TICKS,
   ELECTION_TICKS,
-  EVACUATE_AGAIN_MS,
   HEARTBEAT_TICKS,
   IDLE_HEARTBEAT_TICKS,
   KEPT_ENTRIES,
+  LEADER_EVICTION_RETRY_MS,
   MAX_LATE_TICKS,
-  MAX_TICKS_AT_ONCE,
+  MAX_TICKS_PER_TIMER,
   MAX_WAITING_CHANGES,
   TICK_MS,
-  UNFIT_ELECTION_TICKS,
+  UNHEALTHY_ELECTION_TICKS,
+  VOTE_RETRY_TICKS,
   WRITE_RETRY_MS,
 } from './limits.ts';
 import { MemberHealth, type MemberReport } from './member-health.ts';
@@ -62,7 +62,7 @@ export interface ReplicaOptions {
   readonly memberId: number;
   /** The journal and its records. They include at least the group's initial snapshot, unless the member is joining. */
   readonly journal: Journal;
-  readonly rounds: readonly Round[];
+  readonly rounds: readonly JournalRecord[];
   readonly transport: MemberTransport;
   /** SQL can delay a heartbeat on a node, so an idle leader there renews its lease as often as a busy one. */
   readonly isOnNode?: boolean | undefined;
@@ -77,7 +77,7 @@ interface Waiter {
 
 const ELECTION_MS = ELECTION_TICKS * TICK_MS;
 /** Limits the exponential backoff between a candidate's vote requests. */
-const MAX_DOUBLINGS = 4;
+const MAX_BACKOFF_EXPONENT = 4;
 
 export class Replica {
   readonly memberId: number;
@@ -105,8 +105,8 @@ export class Replica {
   #appliedTerm = 0;
   #tickedAtMs: number;
   /** The ticks until a candidate repeats its vote requests, and the number of attempts so far. */
-  #askingTicks = 0;
-  #questions = 0;
+  #voteRetryTicks = 0;
+  #voteAttempts = 0;
   /** The ticks since the leader was last heard in which this member was not allowed to campaign. */
   #deferredTicks = 0;
   #evacuatedAtMs = Number.NEGATIVE_INFINITY;
@@ -151,7 +151,7 @@ export class Replica {
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
   static async start(options: ReplicaOptions): Promise<Replica> {
     const replica = new Replica(options);
-    await replica.#timed(() => options.journal.begin(replica.#everything()));
+    await replica.#timed(() => options.journal.begin(replica.#fullStateRecord()));
     replica.#tick();
     return replica;
   }
@@ -248,7 +248,7 @@ export class Replica {
       const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
       if (isVote) this.#catchUp();
       if (message.to === this.memberId && (mayVote || !isVote)) this.#node.step(message);
-      if (isFromLeader(message) && message.from === this.#node.lead) this.#heardLeader(nowMs);
+      if (isFromLeader(message) && message.from === this.#node.lead) this.#onLeaderContact(nowMs);
     }
     this.#run();
   }
@@ -259,7 +259,7 @@ export class Replica {
   }
 
   /** A follower's timer fires only if the leader falls silent. */
-  #heardLeader(nowMs: number): void {
+  #onLeaderContact(nowMs: number): void {
     this.#tickedAtMs = nowMs;
     this.#deferredTicks = 0;
     this.#tickAfter(MAX_LATE_TICKS);
@@ -277,8 +277,8 @@ export class Replica {
     this.health.update(freeBytes);
     if (this.health.needsProbe) this.#probeDisk();
     const nowMs = this.#options.clock.monotonicMs();
-    if (!this.#node.isLeader || nowMs - this.#evacuatedAtMs < EVACUATE_AGAIN_MS) return;
-    const heir = this.#confState.voters.find((id) => this.health.isFitter(id) && this.#keepsUp(id));
+    if (!this.#node.isLeader || nowMs - this.#evacuatedAtMs < LEADER_EVICTION_RETRY_MS) return;
+    const heir = this.#confState.voters.find((id) => this.health.isFitter(id) && this.#isCaughtUp(id));
     if (heir === undefined) return;
     this.#evacuatedAtMs = nowMs;
     void this.handOver(heir);
@@ -294,7 +294,7 @@ export class Replica {
     });
   }
 
-  #keepsUp(memberId: number): boolean {
+  #isCaughtUp(memberId: number): boolean {
     return this.#node.status().progress.get(memberId)?.state === 'StateReplicate';
   }
 
@@ -327,7 +327,7 @@ export class Replica {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#refuseAll('closed');
+    this.#rejectWaiters('closed');
     await this.#running;
     await this.#probing;
     await this.#options.journal.close();
@@ -340,12 +340,12 @@ export class Replica {
 
   #tick(): void {
     if (this.#isAlone && !this.#node.isLeader) this.#node.campaign();
-    for (let due = this.#timerTicks > 1 ? this.#skipTicks() : this.#dueTicks(MAX_TICKS_AT_ONCE); due > 0; due--) {
+    for (let due = this.#timerTicks > 1 ? this.#skipTicks() : this.#dueTicks(MAX_TICKS_PER_TIMER); due > 0; due--) {
       this.#lease.tick();
       if (this.#defersElection()) this.#node.tickQuiesced();
       else this.#node.tick();
     }
-    this.#askAgain();
+    this.#retryVoteRequests();
     const isIdle = this.#options.isOnNode !== true && this.#requests < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
     this.#requests = 0;
     const isSteady = this.leads && this.#waiters.size === 0;
@@ -356,7 +356,7 @@ export class Replica {
   /** An unfit member campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
   #defersElection(): boolean {
     if (this.health.report.trouble === undefined || this.#node.isLeader) return false;
-    return this.#deferredTicks++ < UNFIT_ELECTION_TICKS;
+    return this.#deferredTicks++ < UNHEALTHY_ELECTION_TICKS;
   }
 
   /**
@@ -397,18 +397,18 @@ export class Replica {
    * failed because a connection was not open yet, a voter had heard from the leader slightly later, or the vote was
    * split.
    */
-  #askAgain(): void {
+  #retryVoteRequests(): void {
     const { raftState } = this.#node.status().softState;
     if (raftState !== 'StatePreCandidate' && raftState !== 'StateCandidate') {
-      this.#askingTicks = 0;
-      this.#questions = 0;
+      this.#voteRetryTicks = 0;
+      this.#voteAttempts = 0;
       return;
     }
-    if (this.#askingTicks === 0) {
-      const longest = ASK_AGAIN_TICKS * 2 ** Math.min(++this.#questions, MAX_DOUBLINGS);
-      this.#askingTicks = ASK_AGAIN_TICKS + this.#options.random.below(longest);
+    if (this.#voteRetryTicks === 0) {
+      const longest = VOTE_RETRY_TICKS * 2 ** Math.min(++this.#voteAttempts, MAX_BACKOFF_EXPONENT);
+      this.#voteRetryTicks = VOTE_RETRY_TICKS + this.#options.random.below(longest);
     }
-    if (--this.#askingTicks === 0) this.#node.campaign();
+    if (--this.#voteRetryTicks === 0) this.#node.campaign();
   }
 
   #propose(propose: () => StepOutcome): Promise<void> {
@@ -425,13 +425,13 @@ export class Replica {
   #run(): void {
     if (this.#isRunning || this.#isClosed || !this.#node.hasReady()) return;
     this.#isRunning = true;
-    this.#running = this.#rounds().finally(() => {
+    this.#running = this.#processReadyLoop().finally(() => {
       this.#isRunning = false;
       this.#run();
     });
   }
 
-  async #rounds(): Promise<void> {
+  async #processReadyLoop(): Promise<void> {
     while (!this.#isClosed && this.#node.hasReady()) {
       const ready = this.#node.ready();
       if (ready.softState?.raftState === 'StateLeader') this.#lease.elected();
@@ -442,7 +442,7 @@ export class Replica {
       this.#apply(ready);
       this.#node.advance();
       this.#changed();
-      if (this.#options.journal.isFull) await this.#beginAnew();
+      if (this.#options.journal.isFull) await this.#compactJournal();
     }
   }
 
@@ -468,10 +468,10 @@ export class Replica {
     return isWritten;
   }
 
-  async #beginAnew(): Promise<void> {
+  async #compactJournal(): Promise<void> {
     const { index } = this.#newestSnapshot();
     this.#storage.compact(Math.max(this.#storage.firstIndex() - 1, index - KEPT_ENTRIES));
-    await this.#untilWritten(() => this.#options.journal.begin(this.#everything()));
+    await this.#untilWritten(() => this.#options.journal.begin(this.#fullStateRecord()));
   }
 
   /** Returns a snapshot at the applied index. An older one might not include the member that needs it. */
@@ -495,7 +495,7 @@ export class Replica {
   }
 
   /** Returns the full state needed for a restart. */
-  #everything(): Round {
+  #fullStateRecord(): JournalRecord {
     const snapshot = this.#storage.snapshot();
     const from = snapshot.index + 1;
     const to = this.#storage.lastIndex() + 1;
@@ -534,7 +534,7 @@ export class Replica {
     }
     for (const entry of committedEntries) this.#applyEntry(entry);
     for (const { requestContext } of readStates) this.#lease.confirmed(requestContext);
-    if (!this.#node.isLeader && this.#waiters.size > 0) this.#refuseAll('the leader has changed');
+    if (!this.#node.isLeader && this.#waiters.size > 0) this.#rejectWaiters('the leader has changed');
   }
 
   #applyEntry(entry: Entry): void {
@@ -554,7 +554,7 @@ export class Replica {
     else waiter.reject(notLeading());
   }
 
-  #refuseAll(reason: string): void {
+  #rejectWaiters(reason: string): void {
     const waiters = [...this.#waiters.values()];
     this.#waiters.clear();
     for (const { reject } of waiters) reject(new PdError('unavailable', `not leader: ${reason}`));
@@ -580,7 +580,7 @@ export function notLeading(): PdError {
 }
 
 /** Loads the journal's records into Raft's storage and returns the last hard state. */
-function restore(storage: MemoryStorage, rounds: readonly Round[]): HardState {
+function restore(storage: MemoryStorage, rounds: readonly JournalRecord[]): HardState {
   let hardState: HardState = { term: 0, vote: 0, commit: 0 };
   for (const round of rounds) {
     if (round.snapshot !== undefined && round.snapshot.index > 0) storage.applySnapshot(round.snapshot);

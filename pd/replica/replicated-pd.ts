@@ -24,7 +24,7 @@ import { PlacementDriver } from '../server/placement-driver.ts';
 import { newClusterState } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { LeaderOracle, replicatedState } from './leading.ts';
-import { FOLLOW_AGAIN_MS, MAX_MEMBERS, MIN_LEADING_MS } from './limits.ts';
+import { AFFINITY_COOLDOWN_MS, MAX_MEMBERS, MIN_LEADING_MS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
 import type { MemberReport } from './member-health.ts';
 import { type MemberInit, openMember, recordFeatureVersion } from './open-member.ts';
@@ -32,10 +32,10 @@ import { type MemberTransport, notLeading, Replica } from './replica.ts';
 import {
   clusterIdInMap,
   featureVersionInMap,
-  goneMember,
   hasStarted,
   isRemoved,
   mapOfState,
+  memberRemoval,
   membersInMap,
   newMember,
   startedMember,
@@ -74,7 +74,7 @@ export class ReplicatedPd {
   readonly #options: ReplicatedPdOptions;
   readonly replica: Replica;
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
-  readonly #heardAt: Map<number, string>;
+  readonly #observedAddresses: Map<number, string>;
   /** The feature versions that the other members announced with their latest messages. */
   readonly #versions = new Map<number, number>();
   /** The feature version that is known to be in the member file. */
@@ -85,14 +85,14 @@ export class ReplicatedPd {
   #freeBytes = Number.POSITIVE_INFINITY;
   #isMeasuringSpace = false;
   readonly #listeners: ((driver: PlacementDriver | undefined) => void)[] = [];
-  #driver: PlacementDriver | undefined;
+  #pd: PlacementDriver | undefined;
   /** The term of the running or starting PlacementDriver, or 0. */
   #term = 0;
   #ending: Promise<void> = Promise.resolve();
   /** The current address of this member. */
   #address: string;
   /** The earliest time at which this member hands over to the node with the clients. */
-  #followsFromMs = 0;
+  #nextAffinityMoveMs = 0;
   /** The target of such a handover, until it is seen to lead. */
   #followed: number | undefined;
   #isClosed = false;
@@ -102,7 +102,7 @@ export class ReplicatedPd {
     this.self = self;
     this.#address = self.address;
     this.replica = replica;
-    this.#heardAt = heardAt;
+    this.#observedAddresses = heardAt;
     replica.onChange(() => this.#followLeadership());
     this.#maintenance = new PeriodicTask({
       timers: options.env.timers,
@@ -139,9 +139,7 @@ export class ReplicatedPd {
 
   /** The PlacementDriver, or undefined if this member is not the leader. */
   get driver(): PlacementDriver | undefined {
-    return this.#driver !== undefined && this.replica.term === this.#term && this.replica.leads
-      ? this.#driver
-      : undefined;
+    return this.#pd !== undefined && this.replica.term === this.#term && this.replica.leads ? this.#pd : undefined;
   }
 
   /** The active feature version, or 0 while none is stored. */
@@ -157,7 +155,7 @@ export class ReplicatedPd {
     featureVersion = NEWEST_FEATURE_VERSION,
   ): void {
     const [first] = messages;
-    if (first !== undefined) this.#heardAt.set(first.from, address);
+    if (first !== undefined) this.#observedAddresses.set(first.from, address);
     if (first !== undefined) this.#versions.set(first.from, featureVersion);
     this.replica.receive(messages, health);
   }
@@ -231,7 +229,7 @@ export class ReplicatedPd {
       await this.handOver();
       throw notLeading();
     }
-    await this.replica.changeMember('RemoveNode', memberId, goneMember(memberId));
+    await this.replica.changeMember('RemoveNode', memberId, memberRemoval(memberId));
     this.#options.logger?.info(member, 'removed a PD member');
   }
 
@@ -269,17 +267,17 @@ export class ReplicatedPd {
   }
 
   /** Hands over to the member on the node whose clients make most requests. A node's store has the same address. */
-  async #followClients(): Promise<void> {
+  async #moveLeaderNearClients(): Promise<void> {
     const { env, logger } = this.#options;
     const nowMs = env.clock.monotonicMs();
-    if (this.replica.leaderId === this.#followed) [this.#followed, this.#followsFromMs] = [undefined, 0];
+    if (this.replica.leaderId === this.#followed) [this.#followed, this.#nextAffinityMoveMs] = [undefined, 0];
     const home = this.driver?.admin.pdHome;
-    if (home === undefined || home === this.#address || nowMs < this.#followsFromMs) return;
+    if (home === undefined || home === this.#address || nowMs < this.#nextAffinityMoveMs) return;
     const member = this.members.find(({ address, isLearner }) => address === home && !isLearner);
     if (member === undefined || !this.replica.activeMembers.includes(member.memberId)) return;
     if (this.replica.health.worseTroubleOf(member.memberId) !== undefined) return;
     logger?.info({ to: member.name }, 'transferring the PD leadership to the node whose clients make most requests');
-    this.#followsFromMs = nowMs + FOLLOW_AGAIN_MS;
+    this.#nextAffinityMoveMs = nowMs + AFFINITY_COOLDOWN_MS;
     this.#followed = member.memberId;
     await this.replica.handOver(member.memberId);
   }
@@ -327,8 +325,8 @@ export class ReplicatedPd {
       regions: file,
       memberVersions: () => this.#memberVersions(),
     });
-    this.#driver = driver;
-    this.#followsFromMs = Math.max(this.#followsFromMs, env.clock.monotonicMs() + MIN_LEADING_MS);
+    this.#pd = driver;
+    this.#nextAffinityMoveMs = Math.max(this.#nextAffinityMoveMs, env.clock.monotonicMs() + MIN_LEADING_MS);
     // A single member has no leader changes that an operator needs to know of.
     logger?.[this.members.length > 1 ? 'warn' : 'info'](
       { name: this.self.name, term },
@@ -361,8 +359,8 @@ export class ReplicatedPd {
   }
 
   #end(): void {
-    const driver = this.#driver;
-    this.#driver = undefined;
+    const driver = this.#pd;
+    this.#pd = undefined;
     this.#term = 0;
     if (driver === undefined) return;
     this.#options.logger?.info({ name: this.self.name }, 'this member is no longer the PD leader');
@@ -379,7 +377,7 @@ export class ReplicatedPd {
   async #maintain(): Promise<void> {
     this.#followLeadership();
     await this.#recordFeatureVersion();
-    await this.#followClients();
+    await this.#moveLeaderNearClients();
     if (this.driver === undefined) return;
     const [learner] = this.replica.readyLearners;
     if (learner !== undefined) await this.replica.changeMember('AddNode', learner, {}).catch(reportIfBug);

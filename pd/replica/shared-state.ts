@@ -15,7 +15,7 @@ const MEMBERS = 'members/';
 const REMOVED = 'removed/';
 const STARTED = 'started/';
 /** The timestamp bound in milliseconds. Every timestamp issued so far is below it. */
-const BOUND = 'timestamps';
+const TSO_BOUND_KEY = 'timestamps';
 
 export function mapOfState(state: DurableState): SharedMap {
   const { stores, ...fields } = recordOf(state);
@@ -50,12 +50,12 @@ export function featureVersionInMap(map: SharedMap): number {
   return Number(map.get(`${STATE}featureVersion`) ?? 0);
 }
 
-export function boundInMap(map: SharedMap): number {
-  return Number(map.get(BOUND) ?? 0);
+export function tsoBoundInMap(map: SharedMap): number {
+  return Number(map.get(TSO_BOUND_KEY) ?? 0);
 }
 
-export function newBound(boundMs: number): MapChange {
-  return { put: { [BOUND]: String(boundMs) } };
+export function tsoBoundChange(boundMs: number): MapChange {
+  return { put: { [TSO_BOUND_KEY]: String(boundMs) } };
 }
 
 export function newMember(member: Member): MapChange {
@@ -63,7 +63,7 @@ export function newMember(member: Member): MapChange {
 }
 
 /** Removes a member but keeps its id, so that its process can be rejected if it comes back. */
-export function goneMember(memberId: number): MapChange {
+export function memberRemoval(memberId: number): MapChange {
   return { drop: [`${MEMBERS}${memberId}`, `${STARTED}${memberId}`], put: { [`${REMOVED}${memberId}`]: 'true' } };
 }
 

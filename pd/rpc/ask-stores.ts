@@ -7,7 +7,7 @@ import type { StoreEvidence } from '../replica/rebuild.ts';
 
 const TIMEOUT_MS = 10_000;
 /** How long to wait for a store that may still be starting. */
-const PATIENCE_MS = 60_000;
+const RETRY_DEADLINE_MS = 60_000;
 const RETRY_MS = 500;
 /** The TiKV version that every store of this release reports. */
 const TIKV_VERSION = '8.5.0';
@@ -19,7 +19,7 @@ export function askStores(addresses: readonly string[], options: RpcContext): Pr
 
 async function askWithRetries(address: string, options: RpcContext): Promise<StoreEvidence> {
   const { clock, timers, logger } = options;
-  const endMs = clock.monotonicMs() + PATIENCE_MS;
+  const endMs = clock.monotonicMs() + RETRY_DEADLINE_MS;
   for (let tries = 0; ; tries++) {
     try {
       return await askStore(address, options);

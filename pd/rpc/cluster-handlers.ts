@@ -4,7 +4,7 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { parseQuestion } from '../client/admin-requests.ts';
+import { parseAdminRequest } from '../client/admin-requests.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { storeHeartbeatFromProto, storeHeartbeatToProto, timestampToProto } from './convert-heartbeat.ts';
@@ -58,7 +58,7 @@ export function clusterHandlers(driver: PlacementDriver): PdReplies {
       cluster: { id: driver.clusterId, maxPeerCount: driver.maxReplicas },
     }),
     administer: async ({ question }) => ({
-      answer: JSON.stringify(await driver.admin.ask(parseQuestion(question))),
+      answer: JSON.stringify(await driver.admin.ask(parseAdminRequest(question))),
     }),
     getMinTS: async () => ({
       timestamp: timestampToProto(await driver.getTs()),

@@ -64,12 +64,12 @@ export function serviceSafePointHandlers(driver: PlacementDriver, nowMs: () => n
       else if (ts >= driver.gcState.txnSafePoint) {
         await driver.setGcBarrier(barrierOf(serviceId, ts, request.TTL, nowMs()));
       }
-      return leastService(driver.gcState, nowMs());
+      return minServiceSafePoint(driver.gcState, nowMs());
     },
   };
 }
 
-function leastService(
+function minServiceSafePoint(
   { txnSafePoint, barriers }: FullGcState,
   nowMs: number,
 ): Partial<pdpb.UpdateServiceGCSafePointResponse> {

@@ -14,8 +14,8 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { pdpb, RpcError } from '../../base/rpc/index.ts';
-import type { AdminQuestion } from '../client/admin-requests.ts';
-import type { AdminAnswer } from '../client/pd-admin.ts';
+import type { AdminRequest } from '../client/admin-requests.ts';
+import type { AdminResponse } from '../client/pd-admin.ts';
 import { longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
 import {
@@ -242,11 +242,11 @@ export class GrpcPdClient implements PdClient {
     await this.#call('deleteGCBarrier', { barrierId });
   }
 
-  async ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
+  async ask<Question extends AdminRequest>(question: Question): Promise<AdminResponse<Question['kind']>> {
     const fields = { question: JSON.stringify(question) };
     try {
       const { answer } = await this.#call('administer', fields, CALL_TIMEOUT_MS, longPollMsOf(question));
-      return JSON.parse(answer) as AdminAnswer<Question['kind']>;
+      return JSON.parse(answer) as AdminResponse<Question['kind']>;
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
       throw new PdError(

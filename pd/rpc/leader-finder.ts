@@ -40,10 +40,10 @@ export interface PdLink {
 export const CALL_TIMEOUT_MS = 3000;
 /** A call without a response for this long starts a search for the leader. */
 export const SILENCE_MS = 300;
-const ASK_TIMEOUT_MS = 1000;
-const FIRST_ASK_TIMEOUT_MS = 3000;
+const PROBE_TIMEOUT_MS = 1000;
+const FIRST_PROBE_TIMEOUT_MS = 3000;
 /** The polling interval while there is no leader. */
-const ASK_EVERY_MS = 50;
+const PROBE_INTERVAL_MS = 50;
 /** A search that outlasts a normal election polls less often, because PD may be short of CPU. */
 const BACK_OFF_AFTER_MS = 2000;
 const BACKED_OFF_MS = 250;
@@ -60,7 +60,7 @@ export class LeaderFinder {
   readonly #links = new Map<string, PdLink>();
   /** The configured and the discovered addresses of the members. */
   #addresses: ReadonlySet<string>;
-  readonly #asked = new Set<PdLink>();
+  readonly #probesInFlight = new Set<PdLink>();
   readonly #moveListeners = new Set<() => void>();
   /** The last known leader. */
   #current: PdLink;
@@ -69,7 +69,7 @@ export class LeaderFinder {
   #searchingSinceMs = 0;
   #refreshedAtMs: number;
   #isFound = false;
-  #found: () => void = () => undefined;
+  #onLeaderFound: () => void = () => undefined;
   #isClosed = false;
 
   private constructor(options: LeaderFinderOptions) {
@@ -93,11 +93,13 @@ export class LeaderFinder {
     /** Log each unreachable address only once. */
     const logged = new Set<string>();
     for (;;) {
-      const links = endpoints.map((address) => finder.#link(address)).filter((link) => !finder.#asked.has(link));
+      const links = endpoints
+        .map((address) => finder.#link(address))
+        .filter((link) => !finder.#probesInFlight.has(link));
       const answers = links.map(async (link) => {
         const { address } = link;
         try {
-          await finder.#ask(link, FIRST_ASK_TIMEOUT_MS);
+          await finder.#probe(link, FIRST_PROBE_TIMEOUT_MS);
         } catch (error) {
           if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
           if (!logged.has(address) && finder.#clusterId === 0n)
@@ -162,7 +164,7 @@ export class LeaderFinder {
 
   #askForMembers(): Promise<void> {
     this.#refreshedAtMs = this.#options.clock.monotonicMs();
-    return this.#ask(this.#current, ASK_TIMEOUT_MS).catch(reportIfBug);
+    return this.#probe(this.#current, PROBE_TIMEOUT_MS).catch(reportIfBug);
   }
 
   /**
@@ -187,10 +189,10 @@ export class LeaderFinder {
       } catch (error) {
         const isAway = error instanceof RpcError && error.code === 'unavailable';
         if (isAway && !this.isGroup) await this.suspect(link);
-        const leftMs = endMs - clock.monotonicMs() - ASK_EVERY_MS;
+        const leftMs = endMs - clock.monotonicMs() - PROBE_INTERVAL_MS;
         if (!isAway || !this.isGroup || this.#isClosed || leftMs <= 0) throw pdErrorOf(error);
         await within(timers, leftMs, this.suspect(link));
-        if (link === this.#current) await pause(timers, ASK_EVERY_MS / 2);
+        if (link === this.#current) await pause(timers, PROBE_INTERVAL_MS / 2);
         if (clock.monotonicMs() >= endMs) throw pdErrorOf(error);
       }
     }
@@ -198,7 +200,7 @@ export class LeaderFinder {
 
   close(): void {
     this.#isClosed = true;
-    this.#found();
+    this.#onLeaderFound();
     for (const { channel } of this.#links.values()) channel.close();
   }
 
@@ -223,30 +225,30 @@ export class LeaderFinder {
     this.#isFound = false;
     this.#searchingSinceMs = this.#options.clock.monotonicMs();
     const found = new Promise<void>((resolve) => {
-      this.#found = resolve;
+      this.#onLeaderFound = resolve;
     });
     while (!this.#isFound && !this.#isClosed) {
-      for (const address of this.#addresses) this.#ask(this.#link(address), ASK_TIMEOUT_MS).catch(reportIfBug);
+      for (const address of this.#addresses) this.#probe(this.#link(address), PROBE_TIMEOUT_MS).catch(reportIfBug);
       const isLong = this.#options.clock.monotonicMs() - this.#searchingSinceMs > BACK_OFF_AFTER_MS;
-      await within(this.#options.timers, isLong ? BACKED_OFF_MS : ASK_EVERY_MS, found);
+      await within(this.#options.timers, isLong ? BACKED_OFF_MS : PROBE_INTERVAL_MS, found);
     }
   }
 
   /** Asks one member for the leader. Only one such request per member is in flight. Rejects with PdError. */
-  async #ask(link: PdLink, timeoutMs: number): Promise<void> {
-    if (this.#asked.has(link))
+  async #probe(link: PdLink, timeoutMs: number): Promise<void> {
+    if (this.#probesInFlight.has(link))
       throw new PdError('unavailable', `the PD member at ${link.address} has not answered the previous request yet`);
-    this.#asked.add(link);
+    this.#probesInFlight.add(link);
     try {
-      this.#heard(link, await link.service.getMembers(pdpb.GetMembersRequest.create(), { timeoutMs }));
+      this.#onMembersResponse(link, await link.service.getMembers(pdpb.GetMembersRequest.create(), { timeoutMs }));
     } catch (error) {
       throw pdErrorOf(error);
     } finally {
-      this.#asked.delete(link);
+      this.#probesInFlight.delete(link);
     }
   }
 
-  #heard(link: PdLink, response: pdpb.GetMembersResponse): void {
+  #onMembersResponse(link: PdLink, response: pdpb.GetMembersResponse): void {
     const { header, members, leader, memberId } = response;
     checkHeader(header);
     const clusterId = header?.clusterId ?? 0n;
@@ -269,7 +271,7 @@ export class LeaderFinder {
 
   #moveTo(link: PdLink): void {
     this.#isFound = true;
-    this.#found();
+    this.#onLeaderFound();
     if (link === this.#current || this.#isClosed) return;
     this.#options.logger?.info({ address: link.address }, 'the PD leader has changed');
     this.#current = link;

@@ -21,7 +21,7 @@ type PdHandlers = Handlers<typeof pdpb.PDDefinition>;
 interface Request {
   readonly header?: pdpb.RequestHeader | undefined;
 }
-type Plain = (request: Request, call: unknown) => Promise<object>;
+type UnaryHandler = (request: Request, call: unknown) => Promise<object>;
 type AnyStream = MessageStream<Request, object>;
 type Streaming = (stream: AnyStream) => void;
 
@@ -79,7 +79,7 @@ export class LeadingService {
   }
 
   async #call(name: string, request: Request, call: unknown): Promise<object> {
-    const handler = this.#handler(name) as Plain | undefined;
+    const handler = this.#handler(name) as UnaryHandler | undefined;
     if (handler !== undefined) return await handler(request, call);
     const forward = this.#service(request)[name as 'getStore'] as (
       request: Request,
@@ -93,11 +93,11 @@ export class LeadingService {
     stream.onClose(() => this.#streams.delete(stream));
     const handler = this.#handler(name) as Streaming | undefined;
     if (handler !== undefined) handler(stream);
-    else this.#pass(name, stream);
+    else this.#forwardStream(name, stream);
   }
 
   /** Forwards a stream to the leader and relays the responses. */
-  #pass(name: string, stream: AnyStream): void {
+  #forwardStream(name: string, stream: AnyStream): void {
     let onward: MessageStream<object, Request> | undefined;
     stream.onMessage((request) => {
       try {

@@ -25,9 +25,9 @@ const OPERATOR_STATUS: Readonly<Record<OperatorState, pdpb.OperatorStatus>> = {
 
 export function lookUpHandlers(driver: PlacementDriver): PdReplies {
   return {
-    getRegion: ({ regionKey }) => found(driver.getRegion(keyFromBytes(regionKey))),
-    getPrevRegion: ({ regionKey }) => found(driver.getPrevRegion(keyFromBytes(regionKey))),
-    getRegionByID: ({ regionId }) => found(driver.getRegionById(Number(regionId) as RegionId)),
+    getRegion: ({ regionKey }) => regionResponse(driver.getRegion(keyFromBytes(regionKey))),
+    getPrevRegion: ({ regionKey }) => regionResponse(driver.getPrevRegion(keyFromBytes(regionKey))),
+    getRegionByID: ({ regionId }) => regionResponse(driver.getRegionById(Number(regionId) as RegionId)),
     scanRegions: (request) => {
       const range = rangeFromProto(request.startKey, request.endKey);
       const infos = driver.scanRegions(range, request.limit);
@@ -183,7 +183,7 @@ function covers(infos: readonly RegionInfo[], start: Key, end: Key | undefined, 
 
 const NO_PEER = { id: 0n, storeId: 0n, role: 0 as const, isWitness: false };
 
-function found(info: RegionInfo | undefined): Partial<pdpb.GetRegionResponse> {
+function regionResponse(info: RegionInfo | undefined): Partial<pdpb.GetRegionResponse> {
   return info === undefined ? {} : regionInfoToProto(info);
 }
 

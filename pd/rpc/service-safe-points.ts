@@ -37,7 +37,7 @@ export class ServiceSafePoints implements SafePoints {
   }
 
   async advanceTxn(target: Ts): Promise<Ts> {
-    const { minSafePoint } = await this.#serve(GC_WORKER, target, FOREVER);
+    const { minSafePoint } = await this.#updateSafePoint(GC_WORKER, target, FOREVER);
     return await this.#save(minSafePoint < target ? (minSafePoint as Ts) : target);
   }
 
@@ -48,7 +48,7 @@ export class ServiceSafePoints implements SafePoints {
   }
 
   async setBarrier(name: string, ts: Ts, ttlSeconds: number): Promise<void> {
-    const { minSafePoint } = await this.#serve(name, ts, BigInt(ttlSeconds));
+    const { minSafePoint } = await this.#updateSafePoint(name, ts, BigInt(ttlSeconds));
     if (minSafePoint > ts)
       throw new PdError(
         'invalid-value',
@@ -58,13 +58,13 @@ export class ServiceSafePoints implements SafePoints {
 
   /** Returns at most one name, because PD reports only the service with the lowest safe point. */
   async barriers(): Promise<readonly string[]> {
-    const { serviceId } = await this.#serve('', 0n as Ts, 0n);
+    const { serviceId } = await this.#updateSafePoint('', 0n as Ts, 0n);
     const name = Buffer.from(serviceId).toString();
     return name === '' || name === GC_WORKER ? [] : [name];
   }
 
   /** Sets the safe point of a service, unless it is below the current minimum. A TTL of 0 removes the service. */
-  async #serve(service: string, safePoint: Ts, TTL: bigint): Promise<pdpb.UpdateServiceGCSafePointResponse> {
+  async #updateSafePoint(service: string, safePoint: Ts, TTL: bigint): Promise<pdpb.UpdateServiceGCSafePointResponse> {
     return await this.#call('updateServiceGCSafePoint', { serviceId: Buffer.from(service), TTL, safePoint });
   }
 

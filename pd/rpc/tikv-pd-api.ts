@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import type { KeyRange, Timers } from '../../base/index.ts';
 import { httpGet, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
-import type { HotRegionAnswer } from '../client/pd-admin.ts';
-import type { RegionFigures, StoreFigures, TikvPdFigures } from '../client/tikv-figures.ts';
+import type { HotRegionResponse } from '../client/pd-admin.ts';
+import type { TikvPdStats, TikvRegionStats, TikvStoreStats } from '../client/tikv-figures.ts';
 import { PdError } from '../protocol/messages.ts';
 import { CALL_TIMEOUT_MS } from './leader-finder.ts';
 
@@ -66,14 +66,14 @@ export interface TikvPdApiOptions {
 }
 
 /** Every call rejects with PdError: 'unsupported' if PD has no such API, and otherwise 'unavailable'. */
-export class TikvPdApi implements TikvPdFigures {
+export class TikvPdApi implements TikvPdStats {
   readonly #options: TikvPdApiOptions;
 
   constructor(options: TikvPdApiOptions) {
     this.#options = options;
   }
 
-  async regions({ start, end }: KeyRange, limit: number): Promise<ReadonlyMap<number, RegionFigures>> {
+  async regions({ start, end }: KeyRange, limit: number): Promise<ReadonlyMap<number, TikvRegionStats>> {
     const escaped = (key = ''): string => Buffer.from(key, 'latin1').toString('hex').replace(/../g, '%$&');
     const path = `regions/key?key=${escaped(start)}&end_key=${escaped(end)}&limit=${limit}`;
     const { regions } = await this.#get(path, REGIONS);
@@ -90,7 +90,7 @@ export class TikvPdApi implements TikvPdFigures {
     );
   }
 
-  async stores(): Promise<ReadonlyMap<number, StoreFigures>> {
+  async stores(): Promise<ReadonlyMap<number, TikvStoreStats>> {
     const { stores } = await this.#get('stores', STORES);
     return new Map(
       stores.map(({ store: { id, state_name: state }, status }) => [
@@ -114,7 +114,7 @@ export class TikvPdApi implements TikvPdFigures {
     );
   }
 
-  async hotRegions(flow: string): Promise<readonly HotRegionAnswer[]> {
+  async hotRegions(flow: string): Promise<readonly HotRegionResponse[]> {
     const stores = (await this.#get(`hotspot/regions/${flow}`, HOT_REGIONS))?.as_leader ?? {};
     return Object.values(stores)
       .flatMap(({ statistics }) => statistics ?? [])

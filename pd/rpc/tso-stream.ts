@@ -46,9 +46,9 @@ export class TsoStream {
   #sent: Waiter[][] = [];
   #isFlushing = false;
   /** True while the leader is being searched for. Nothing is sent in the meantime. */
-  #isHeld = false;
+  #isAwaitingRetry = false;
   #hasAnswered = false;
-  #isWatched = false;
+  #hasWatchdog = false;
   #silentChecks = 0;
   #isClosed = false;
 
@@ -56,7 +56,7 @@ export class TsoStream {
     this.#leader = leader;
     this.#timers = timers;
     this.#header = header;
-    leader.onMove(() => this.#broke(this.#call, 'the PD leader has changed'));
+    leader.onMove(() => this.#onStreamError(this.#call, 'the PD leader has changed'));
   }
 
   /** Rejects with PdError 'unavailable'. */
@@ -66,7 +66,7 @@ export class TsoStream {
         ? 'closed'
         : this.#waiting.length >= MAX_WAITERS
           ? 'too many requests are waiting for timestamps'
-          : this.#isHeld && this.#leader.isLost && 'PD has no leader';
+          : this.#isAwaitingRetry && this.#leader.isLost && 'PD has no leader';
       if (refusal !== false) {
         reject(new PdError('unavailable', refusal));
         return;
@@ -90,35 +90,35 @@ export class TsoStream {
   #flush(): void {
     this.#isFlushing = false;
     if (this.#isClosed) return;
-    while (!this.#isHeld && this.#waiting.length > 0 && this.#sent.length < MAX_BATCHES_SENT) {
+    while (!this.#isAwaitingRetry && this.#waiting.length > 0 && this.#sent.length < MAX_BATCHES_SENT) {
       const call = (this.#call ??= this.#connect());
       const batch = this.#waiting.splice(0, MAX_BATCH);
       this.#sent.push(batch);
       call.send({ header: this.#header, count: batch.length, dcLocation: '' });
     }
-    this.#watch();
+    this.#startWatchdog();
   }
 
   #connect(): TsoCall {
     this.#link = this.#leader.current;
     const call = this.#link.channel.directCall(pdpb.PDDefinition, 'tso', this.#timers);
-    call.onMessage((response) => this.#answered(call, response));
-    call.onClose((error) => this.#broke(call, error?.message ?? 'the stream has ended'));
+    call.onMessage((response) => this.#onResponse(call, response));
+    call.onClose((error) => this.#onStreamError(call, error?.message ?? 'the stream has ended'));
     return call;
   }
 
-  #answered(call: TsoCall, response: pdpb.TsoResponse): void {
+  #onResponse(call: TsoCall, response: pdpb.TsoResponse): void {
     if (call !== this.#call) return;
     const batch = this.#sent[0];
     const { timestamp, count, header } = response;
     try {
       checkHeader(header);
     } catch (error) {
-      this.#broke(call, String(error));
+      this.#onStreamError(call, String(error));
       return;
     }
     if (batch === undefined || timestamp === undefined || count !== batch.length) {
-      this.#broke(call, 'the response does not match any request');
+      this.#onStreamError(call, 'the response does not match any request');
       return;
     }
     this.#hasAnswered = true;
@@ -129,32 +129,32 @@ export class TsoStream {
     if (!this.#isFlushing) this.#flush();
   }
 
-  #broke(call: TsoCall | undefined, message: string): void {
+  #onStreamError(call: TsoCall | undefined, message: string): void {
     if (call === undefined || call !== this.#call) return;
     this.#call = undefined;
     call.cancel();
     const link = this.#link;
     if (!this.#leader.isGroup || link === undefined) {
       if (link !== undefined) void this.#leader.suspect(link);
-      this.#refuseAll(message);
+      this.#rejectWaiters(message);
       return;
     }
     this.#waiting = [...this.#sent.flat(), ...this.#waiting];
     this.#sent = [];
-    this.#isHeld = true;
-    void this.#untilAnotherTry(link).then(() => {
-      this.#isHeld = false;
+    this.#isAwaitingRetry = true;
+    void this.#waitBeforeRetry(link).then(() => {
+      this.#isAwaitingRetry = false;
       this.#flushSoon();
     });
   }
 
   /** Waits until a leader is found, plus a short delay if it is the same one that just failed. */
-  async #untilAnotherTry(link: PdLink): Promise<void> {
+  async #waitBeforeRetry(link: PdLink): Promise<void> {
     await this.#leader.suspect(link);
     if (link === this.#leader.current) await pause(this.#timers, RETRY_MS);
   }
 
-  #refuseAll(message: string): void {
+  #rejectWaiters(message: string): void {
     const error = new PdError('unavailable', `no timestamp from the placement driver: ${message}`);
     const waiters = [...this.#sent.flat(), ...this.#waiting];
     this.#sent = [];
@@ -163,18 +163,18 @@ export class TsoStream {
   }
 
   /** Checks periodically, while callers are waiting, that responses still arrive. */
-  #watch(): void {
-    if (this.#isWatched || this.#isClosed) return;
-    this.#isWatched = true;
+  #startWatchdog(): void {
+    if (this.#hasWatchdog || this.#isClosed) return;
+    this.#hasWatchdog = true;
     this.#leader.refresh();
     this.#hasAnswered = false;
     this.#timers.after(SILENCE_MS, () => {
-      this.#isWatched = false;
+      this.#hasWatchdog = false;
       if (this.#sent.length === 0 && this.#waiting.length === 0) return;
       this.#silentChecks = this.#hasAnswered ? 0 : this.#silentChecks + 1;
       if (this.#silentChecks > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
       if (this.#silentChecks >= MAX_SILENT_CHECKS) this.#giveUp('the request timed out');
-      this.#watch();
+      this.#startWatchdog();
     });
   }
 
@@ -183,6 +183,6 @@ export class TsoStream {
     const call = this.#call;
     this.#call = undefined;
     call?.cancel();
-    this.#refuseAll(message);
+    this.#rejectWaiters(message);
   }
 }

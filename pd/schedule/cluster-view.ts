@@ -6,12 +6,12 @@ import type { RegionTree } from '../cluster/region-tree.ts';
 import type { StoreActivities } from '../cluster/store-activities.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
-import type { LeaderHomes } from './affinity/leader-homes.ts';
+import type { LeaderPreferences } from './affinity/leader-homes.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { RuleBook } from './rules/rule-book.ts';
-import { conditionOf, type HeardStore } from './store-condition.ts';
+import { conditionOf, type StoreLiveness } from './store-condition.ts';
 
-export interface StoreView extends HeardStore {
+export interface StoreView extends StoreLiveness {
   readonly store: StoreDescriptor;
   readonly heartbeat: StoreHeartbeat | undefined;
   /** True if another store has reported that this one cannot reach PD. */
@@ -48,7 +48,7 @@ export interface ClusterView {
   readonly stores: ReadonlyMap<StoreId, StoreView>;
   readonly hot?: HotRegions | undefined;
   readonly activities?: StoreActivities | undefined;
-  readonly homes?: LeaderHomes | undefined;
+  readonly homes?: LeaderPreferences | undefined;
   readonly trials?: SplitTrialsView | undefined;
   /** The store whose disk is so slow that its leaders are evicted. */
   readonly slowStore?: StoreId | undefined;
@@ -61,17 +61,17 @@ export interface ClusterView {
 }
 
 /** Scheduling starts only when this fraction of the known regions has sent a heartbeat. */
-const HEARD_SHARE = 0.8;
+const MIN_REPORTED_RATIO = 0.8;
 
 export function hasEnoughHeartbeats({ regions }: ClusterView): boolean {
-  return regions.heardCount >= HEARD_SHARE * regions.size;
+  return regions.heardCount >= MIN_REPORTED_RATIO * regions.size;
 }
 
 /** Leaders are not moved for this long after a split, because the stores are still busy with the new regions. */
-const YOUNG_MS = 10_000;
+const RECENT_SPLIT_MS = 10_000;
 /** Splits within this interval of each other count as one series. */
 export const SPLIT_STEP_MS = 2000;
-export const MAX_YOUNG_MS = 60_000;
+export const MAX_RECENT_SPLIT_MS = 60_000;
 
 /**
  * Returns whether a region was split too recently for its leader to move. In a long series of splits, the first regions
@@ -80,7 +80,7 @@ export const MAX_YOUNG_MS = 60_000;
 export function isRecentlySplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits?.get(regionId);
   if (splitAtMs === undefined) return false;
-  return nowMs - splitAtMs < Math.min(Math.max(YOUNG_MS, splitRunMs + SPLIT_STEP_MS), MAX_YOUNG_MS);
+  return nowMs - splitAtMs < Math.min(Math.max(RECENT_SPLIT_MS, splitRunMs + SPLIT_STEP_MS), MAX_RECENT_SPLIT_MS);
 }
 
 /**
@@ -89,7 +89,7 @@ export function isRecentlySplit({ splits, splitRunMs = 0, nowMs }: ClusterView, 
  */
 export function earliestScatterMs({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): number {
   const splitAtMs = splits?.get(regionId);
-  return splitAtMs === undefined ? nowMs : splitAtMs + Math.min(splitRunMs, MAX_YOUNG_MS);
+  return splitAtMs === undefined ? nowMs : splitAtMs + Math.min(splitRunMs, MAX_RECENT_SPLIT_MS);
 }
 
 /** Returns whether a store may receive leaders. */

@@ -8,14 +8,14 @@ import { appendTo, type Key, type KeyRange, LruCache, MIN_KEY, type RegionId, ty
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { StoreActivities } from '../cluster/store-activities.ts';
 import type { RegionInstruction, StoreHeartbeat } from '../protocol/messages.ts';
-import { claimsOf } from './affinity/client-demand.ts';
-import { LeaderHomes } from './affinity/leader-homes.ts';
+import { leaderDemandOf } from './affinity/client-demand.ts';
+import { LeaderPreferences } from './affinity/leader-homes.ts';
 import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkDroppedMerge, checkMerge } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
-import { type ClusterView, hasEnoughHeartbeats, MAX_YOUNG_MS, SPLIT_STEP_MS } from './cluster-view.ts';
+import { type ClusterView, hasEnoughHeartbeats, MAX_RECENT_SPLIT_MS, SPLIT_STEP_MS } from './cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 import type { OperatorKind, OperatorPlan } from './operator.ts';
 import { OperatorController } from './operator-controller.ts';
@@ -23,7 +23,7 @@ import { balanceHotRegion } from './schedulers/balance-hot-region.ts';
 import { balanceLeader } from './schedulers/balance-leader.ts';
 import { balanceRegion } from './schedulers/balance-region.ts';
 import { evictLeader } from './schedulers/evict-leader.ts';
-import { homeOfPd, leaderAffinity } from './schedulers/leader-affinity.ts';
+import { leaderAffinity, preferredPdStore } from './schedulers/leader-affinity.ts';
 import { scatter } from './schedulers/scatter.ts';
 import { SlowStores } from './slow-stores.ts';
 import { SplitTrials } from './split-trials.ts';
@@ -43,9 +43,9 @@ export class Coordinator {
   readonly operators = new OperatorController();
   readonly #schedulers = newSchedulers();
   readonly #activities = new StoreActivities();
-  readonly #homes = new LeaderHomes();
+  readonly #leaderPreferences = new LeaderPreferences();
   readonly #trials = new SplitTrials();
-  #pdHome: string | undefined;
+  #preferredPdLeader: string | undefined;
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new LruCache<RegionId, number>(MAX_RECENT_SPLITS);
@@ -57,7 +57,7 @@ export class Coordinator {
   readonly #suspects = new Set<RegionId>();
   #cursor: Key = MIN_KEY;
   #startedAtMs: number | undefined;
-  #isHungry = false;
+  #hasMoreWork = false;
 
   /** Handles an accepted region heartbeat. Returns the region's next instruction, if any. */
   regionHeard(
@@ -72,24 +72,24 @@ export class Coordinator {
     if (!isScheduled) return undefined;
     const instruction = this.operators.advance(info, config, nowMs);
     if (!this.operators.has(regionId)) {
-      this.#isHungry ||= this.operators.holdsBack || this.#schedulers.some(({ isBusy }) => isBusy);
+      this.#hasMoreWork ||= this.operators.holdsBack || this.#schedulers.some(({ isBusy }) => isBusy);
     }
     return instruction;
   }
 
   storeHeard({ storeId, activity }: StoreHeartbeat, nowMs: number): void {
     if (activity === undefined || !this.#activities.heard(storeId, activity, nowMs)) return;
-    this.#homes.claimed(storeId, claimsOf(this.#activities, storeId), nowMs);
+    this.#leaderPreferences.claimed(storeId, leaderDemandOf(this.#activities, storeId), nowMs);
   }
 
   /** The address of the node that should lead PD, as of the last tick. */
   get pdHome(): string | undefined {
-    return this.#pdHome;
+    return this.#preferredPdLeader;
   }
 
   /** Keeps leader affinity from undoing at once what an administrator has asked for. */
   placedByAdmin(regionId: RegionId, nowMs: number): void {
-    this.#homes.moved(regionId, 'admin', nowMs);
+    this.#leaderPreferences.moved(regionId, 'admin', nowMs);
   }
 
   /** The time of the first tick. Earlier splits are not known. */
@@ -112,12 +112,12 @@ export class Coordinator {
 
   /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
   get isHungry(): boolean {
-    return this.#isHungry;
+    return this.#hasMoreWork;
   }
 
   /** Runs the busy schedulers between ticks. Returns the instructions to send. */
   feed(seen: ClusterView): RegionInstruction[] {
-    this.#isHungry = false;
+    this.#hasMoreWork = false;
     const view = this.withMemory(seen);
     if (!hasEnoughHeartbeats(view)) return [];
     const heldBack = this.operators.holdsBack ? this.operators.tick(view) : [];
@@ -137,14 +137,14 @@ export class Coordinator {
     const view = this.withMemory(seen);
     this.#startedAtMs ??= view.nowMs;
     this.#activities.expire(view.nowMs);
-    this.#homes.tick(view);
+    this.#leaderPreferences.tick(view);
     if (hasEnoughHeartbeats(view)) {
       this.#patrol(view);
       this.#undoSplits(view);
       this.#schedule(view);
     }
-    const pdHome = homeOfPd(view, this.operators);
-    this.#pdHome = pdHome === undefined ? undefined : view.stores.get(pdHome)?.store.address;
+    const pdHome = preferredPdStore(view, this.operators);
+    this.#preferredPdLeader = pdHome === undefined ? undefined : view.stores.get(pdHome)?.store.address;
     return this.operators.tick(view);
   }
 
@@ -156,7 +156,7 @@ export class Coordinator {
       splits: this.#recentSplits.entries,
       splitRunMs: this.#splitRunMs,
       activities: this.#activities,
-      homes: this.#homes,
+      homes: this.#leaderPreferences,
       trials: this.#trials,
     };
   }
@@ -236,12 +236,12 @@ export class Coordinator {
     if (operators.count('merge') >= 2 * config.mergeScheduleLimit) return;
     const merge =
       checkDroppedMerge(view, info, operators, (boundary) => this.#droppedBoundaries.entries.has(boundary)) ??
-      (this.#forgotSplits(view) ? undefined : checkMerge(view, info, operators, this.#recentSplits.entries));
+      (this.#lacksSplitHistory(view) ? undefined : checkMerge(view, info, operators, this.#recentSplits.entries));
     if (merge !== undefined) operators.addPair(merge.source, merge.target, view);
   }
 
   /** Returns whether the coordinator started too recently to merge: any region may have been split just before. */
-  #forgotSplits({ nowMs, config }: ClusterView): boolean {
+  #lacksSplitHistory({ nowMs, config }: ClusterView): boolean {
     return nowMs - (this.#startedAtMs ?? nowMs) < config.splitMergeIntervalMs;
   }
 
@@ -258,9 +258,11 @@ export class Coordinator {
     if (!plan.steps.some(({ kind }) => kind === 'transfer-leader')) return;
     const info = view.regions.get(plan.regionId);
     // A leader that is held on its store leaves only because the store lacks CPU time or disk space.
-    const lacksSpace = name === 'balance-region' && info !== undefined && this.#homes.holdOn(view, info) !== undefined;
-    if (name === 'leader-affinity') this.#homes.moved(plan.regionId, 'affinity', view.nowMs);
-    else if (name === 'balance-hot-region' || lacksSpace) this.#homes.moved(plan.regionId, 'relief', view.nowMs);
+    const lacksSpace =
+      name === 'balance-region' && info !== undefined && this.#leaderPreferences.holdOn(view, info) !== undefined;
+    if (name === 'leader-affinity') this.#leaderPreferences.moved(plan.regionId, 'affinity', view.nowMs);
+    else if (name === 'balance-hot-region' || lacksSpace)
+      this.#leaderPreferences.moved(plan.regionId, 'relief', view.nowMs);
   }
 
   #schedule(view: ClusterView): void {
@@ -291,7 +293,7 @@ export class Coordinator {
     scheduler.isBusy = mayBegin <= 0 || begun.length > 0;
     // Keep the pause short after splits. Otherwise, all regions that became movable during a long pause would move at
     // once.
-    const awaitsRegions = scheduler.name === 'balance-leader' && view.nowMs - this.#lastSplitAtMs < MAX_YOUNG_MS;
+    const awaitsRegions = scheduler.name === 'balance-leader' && view.nowMs - this.#lastSplitAtMs < MAX_RECENT_SPLIT_MS;
     const mostMs = awaitsRegions || scheduler.name === 'leader-affinity' ? MIN_PAUSE_MS : MAX_PAUSE_MS;
     scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(mostMs, 2 * scheduler.pauseMs + MIN_PAUSE_MS);
     scheduler.nextAtMs = view.nowMs + scheduler.pauseMs;

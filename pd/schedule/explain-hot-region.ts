@@ -4,13 +4,13 @@ import type { StoreId } from '../../base/index.ts';
 import { leaderWork } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
-import type { Asked, Reason } from './explain-region.ts';
+import type { ExplainContext, Reason } from './explain-region.ts';
 import { cpuOf, refusalToRelieve } from './saturation.ts';
 import { durationText } from './settings.ts';
-import { splitPays } from './split-trials.ts';
+import { isSplitWorthwhile } from './split-trials.ts';
 
 /** Returns no reasons for a region that is not hot. */
-export function explainHeat({ view }: Pick<Asked, 'view'>, { region, leader }: RegionInfo): readonly Reason[] {
+export function explainHeat({ view }: Pick<ExplainContext, 'view'>, { region, leader }: RegionInfo): readonly Reason[] {
   const { hot, config } = view;
   const found = hot?.get(region.regionId);
   if (hot === undefined || found === undefined) return [];
@@ -36,7 +36,7 @@ export function explainHeat({ view }: Pick<Asked, 'view'>, { region, leader }: R
   const loads = region.peers.map(({ storeId }) => `${hot.loadOf(storeId)} on store ${storeId}`).join(', ');
   const notes = [`its leader on store ${leader?.storeId} adds a load of ${leaderWork(found)}`, `loads: ${loads}`];
   if (leader !== undefined) notes.push(...reliefNotes(view, leader.storeId));
-  if (!splitPays(found)) notes.push('the two-phase commits after a split would cost more than it gains');
+  if (!isSplitWorthwhile(found)) notes.push('the two-phase commits after a split would cost more than it gains');
   return not('fine', notes.join('; '));
 }
 

@@ -25,7 +25,7 @@ import type { OperatorController } from './operator-controller.ts';
 import { hasMajority, isMissing } from './quorum.ts';
 import { whyReplaced } from './replaced-peers.ts';
 import { fitRegion, isPlain } from './rules/fit.ts';
-import { isApart } from './rules/isolation.ts';
+import { meetsIsolationLevel } from './rules/isolation.ts';
 import { admitsStore, DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, ruleText } from './rules/placement-rule.ts';
 import { isMovable } from './schedulers/balance-region.ts';
 import { type PeerRefusal, refusalToTakePeer, Scores } from './scores.ts';
@@ -44,14 +44,14 @@ export interface Reason {
   readonly text: string;
 }
 
-export interface Asked {
+export interface ExplainContext {
   readonly operators: OperatorController;
   /** The time of the coordinator's first tick. */
   readonly startedAtMs: number | undefined;
   readonly view: ClusterView;
 }
 
-export function explainRegion(asked: Asked, info: RegionInfo): readonly Reason[] {
+export function explainRegion(asked: ExplainContext, info: RegionInfo): readonly Reason[] {
   const { view, operators } = asked;
   const { regionId } = info.region;
   const operator = operators.find(regionId);
@@ -66,7 +66,7 @@ export function explainRegion(asked: Asked, info: RegionInfo): readonly Reason[]
       text: `the last one, ${description}, ended with ${state}: ${steps}`,
     });
   }
-  const unheard = whyNothing(view, info);
+  const unheard = whyNotScheduled(view, info);
   if (unheard !== undefined) return [...former, unheard];
   return [
     ...former,
@@ -80,7 +80,7 @@ export function explainRegion(asked: Asked, info: RegionInfo): readonly Reason[]
 }
 
 /** Returns the reason why PD cannot schedule the region at all, if there is one. */
-function whyNothing(view: ClusterView, info: RegionInfo): Reason | undefined {
+function whyNotScheduled(view: ClusterView, info: RegionInfo): Reason | undefined {
   const { heardCount, size } = view.regions;
   const missing = info.region.peers.filter(({ storeId }) => isMissing(view, storeId));
   if (!hasMajority(info.region, (storeId) => !isMissing(view, storeId))) {
@@ -112,7 +112,7 @@ function storeText(view: ClusterView, storeId: number): string {
 /** A placeholder id. The plans made here are only displayed and never run. */
 const NO_ID = 0 as PeerId;
 
-export function explainReplicas({ view, operators }: Asked, info: RegionInfo): readonly Reason[] {
+export function explainReplicas({ view, operators }: ExplainContext, info: RegionInfo): readonly Reason[] {
   const { config } = view;
   const dry = { ...view, takePeerId: () => NO_ID };
   const plan =
@@ -129,7 +129,7 @@ export function explainReplicas({ view, operators }: Asked, info: RegionInfo): r
   const lacking = fits.flatMap((fit): Reason[] => {
     const leaving = fit.peers.filter((peer) => whyReplaced(view, info, peer) !== undefined);
     const missing = fit.rule.count - fit.peers.length + leaving.length;
-    return missing > 0 ? [noPlace(view, info, { operators, missing, rule: fit.rule })] : [];
+    return missing > 0 ? [explainNoTargetStore(view, info, { operators, missing, rule: fit.rule })] : [];
   });
   if (lacking.length > 0) return lacking;
   const silent = info.region.peers.flatMap(({ storeId }): Reason[] => {
@@ -173,10 +173,14 @@ function planned({ description, steps }: OperatorPlan): Reason {
   return { about: 'replicas', verdict: 'next', text: `${description}: ${steps.map(describeStep).join(', ')}` };
 }
 
-function noPlace(
+function explainNoTargetStore(
   view: ClusterView,
   info: RegionInfo,
-  { operators, missing, rule }: Pick<Asked, 'operators'> & { readonly missing: number; readonly rule: PlacementRule },
+  {
+    operators,
+    missing,
+    rule,
+  }: Pick<ExplainContext, 'operators'> & { readonly missing: number; readonly rule: PlacementRule },
 ): Reason {
   const admitted = [...view.stores.values()].filter(({ store }) => admitsStore(rule, store.labels));
   const others = admitted.filter(({ store }) => peerOnStore(info.region, store.storeId) === undefined);
@@ -194,7 +198,7 @@ function noPlace(
   const present = info.region.peers.map(({ storeId }) => storeId);
   const refusals = others.map((store) => {
     const refusal = refusalToTakePeer(view, store, operators);
-    const free = isApart(view, rule, store, present)
+    const free = meetsIsolationLevel(view, rule, store, present)
       ? 'is free'
       : `shares a failure domain with another replica (${rule.isolationLevel})`;
     const why = refusal === undefined ? free : refusalText(view, store, refusal);
@@ -238,7 +242,7 @@ const OBSTACLES: Readonly<Record<MergeObstacle, string>> = {
   stores: 'one of its stores is not up',
 };
 
-function explainMerge({ view, operators, startedAtMs }: Asked, info: RegionInfo): Reason {
+function explainMerge({ view, operators, startedAtMs }: ExplainContext, info: RegionInfo): Reason {
   const { config, nowMs, regions, splits = new Map() } = view;
   const not = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'merge', verdict, text });
   if (config.mergeScheduleLimit === 0) return not('forbidden', 'merge-schedule-limit is 0');
@@ -262,7 +266,7 @@ function explainMerge({ view, operators, startedAtMs }: Asked, info: RegionInfo)
   return not('waiting', why.join('; '));
 }
 
-function explainLeader({ view, operators }: Asked, { region, leader }: RegionInfo): Reason {
+function explainLeader({ view, operators }: ExplainContext, { region, leader }: RegionInfo): Reason {
   const { pausedSchedulers, leaderScheduleLimit } = view.config;
   const say = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'leader', verdict, text });
   if (pausedSchedulers.includes('balance-leader'))
@@ -275,7 +279,7 @@ function explainLeader({ view, operators }: Asked, { region, leader }: RegionInf
   return say('fine', `is on store ${leader?.storeId}; leaders: ${leaders}`);
 }
 
-function explainBalance({ view, operators }: Asked, info: RegionInfo): Reason {
+function explainBalance({ view, operators }: ExplainContext, info: RegionInfo): Reason {
   const { pausedSchedulers, regionScheduleLimit } = view.config;
   const say = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'balance', verdict, text });
   if (pausedSchedulers.includes('balance-region'))

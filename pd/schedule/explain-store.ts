@@ -6,7 +6,7 @@
 import { demandOfStore } from './affinity/explain-affinity.ts';
 import { type LeaderRefusal, refusalToLead, type StoreView } from './cluster-view.ts';
 import { heatOfStore } from './explain-hot-region.ts';
-import { type Asked, explainReplicas, type Reason, refusalText } from './explain-region.ts';
+import { type ExplainContext, explainReplicas, type Reason, refusalText } from './explain-region.ts';
 import { refusalToTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { conditionOf, failureOf } from './store-condition.ts';
@@ -15,7 +15,7 @@ import { troublesOf } from './store-troubles.ts';
 /** The number of reasons listed for the blocked regions of a down or offline store. */
 const SHOWN_REGIONS = 3;
 
-export function explainStore(asked: Asked, store: StoreView): readonly Reason[] {
+export function explainStore(asked: ExplainContext, store: StoreView): readonly Reason[] {
   return [
     conditionReason(asked, store),
     ...troubleReasons(asked, store),
@@ -27,7 +27,7 @@ export function explainStore(asked: Asked, store: StoreView): readonly Reason[] 
   ];
 }
 
-function conditionReason({ view }: Asked, store: StoreView): Reason {
+function conditionReason({ view }: ExplainContext, store: StoreView): Reason {
   const about = 'store';
   const { config, regions } = view;
   const silent = durationText(store.silentMs);
@@ -54,13 +54,13 @@ function conditionReason({ view }: Asked, store: StoreView): Reason {
   }
 }
 
-function troubleReasons({ view }: Asked, store: StoreView): readonly Reason[] {
+function troubleReasons({ view }: ExplainContext, store: StoreView): readonly Reason[] {
   return troublesOf(view, store)
     .filter(({ kind }) => kind !== 'unreachable')
     .map(({ kind, reason }) => ({ about: 'store', verdict: 'forbidden', text: `${kind}: ${reason}` }));
 }
 
-function obstacles(asked: Asked, store: StoreView): readonly Reason[] {
+function obstacles(asked: ExplainContext, store: StoreView): readonly Reason[] {
   const { view, operators } = asked;
   const condition = conditionOf(store, view.config);
   if (condition !== 'down' && condition !== 'offline') return [];
@@ -76,7 +76,7 @@ function obstacles(asked: Asked, store: StoreView): readonly Reason[] {
   return found;
 }
 
-function peerReason({ view, operators }: Asked, store: StoreView): Reason {
+function peerReason({ view, operators }: ExplainContext, store: StoreView): Reason {
   const refusal = refusalToTakePeer(view, store, operators);
   if (refusal === undefined) return { about: 'replicas', verdict: 'fine', text: 'it can accept new replicas' };
   const verdict = refusal === 'not-serving' || refusal === 'low-space' ? 'forbidden' : 'waiting';
@@ -95,7 +95,7 @@ const LEADER_REFUSALS: Readonly<Record<LeaderRefusal, string>> = {
   busy: 'it is overloaded',
 };
 
-function leaderReason({ view }: Asked, store: StoreView): Reason {
+function leaderReason({ view }: ExplainContext, store: StoreView): Reason {
   const { storeId } = store.store;
   const refusal = refusalToLead(view, store);
   const leads = `it leads ${view.regions.loadOf(storeId).leaderCount} regions`;

@@ -4,7 +4,7 @@
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import { workOn } from '../cluster/hot-regions.ts';
+import { loadOnStore } from '../cluster/hot-regions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { OperatorController } from './operator-controller.ts';
 
@@ -24,8 +24,8 @@ export function projectedLoads({ hot, stores }: ClusterView, operators: Operator
       else if (step.kind === 'remove-peer') holders.delete(step.peer.storeId);
       else if (step.kind === 'transfer-leader') leader = step.to;
     }
-    for (const storeId of region.stores) add(storeId, -workOn(region, storeId));
-    for (const storeId of holders) add(storeId, workOn({ ...region, leader }, storeId));
+    for (const storeId of region.stores) add(storeId, -loadOnStore(region, storeId));
+    for (const storeId of holders) add(storeId, loadOnStore({ ...region, leader }, storeId));
   }
   return loads;
 }
@@ -42,7 +42,7 @@ export function worsensHotLoad(
   const { hot, stores } = view;
   const region = hot?.get(regionId);
   if (hot === undefined || region === undefined) return false;
-  const work = workOn(region, from);
+  const work = loadOnStore(region, from);
   if (work <= (hot.totalLoad / stores.size) * FREE_SHARE) return false;
   const loads = projectedLoads(view, operators);
   return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0) - hot.noiseOf(from);

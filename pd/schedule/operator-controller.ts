@@ -41,7 +41,7 @@ const MAX_OPERATORS = 10_000;
  * The maximum number of concurrent leader transfers before non-urgent ones wait, because each transfer briefly
  * interrupts reads.
  */
-const MAX_PATIENT_HANDOVERS = 4;
+const MAX_NON_URGENT_TRANSFERS = 4;
 
 export class OperatorController {
   readonly #operators = new Map<RegionId, Operator>();
@@ -49,8 +49,8 @@ export class OperatorController {
   readonly #limits = new StoreLimits();
   readonly #influences = new Influences();
   /** The regions with a leader transfer in progress. */
-  readonly #handovers = new Set<RegionId>();
-  #holdsBack = false;
+  readonly #leaderTransfers = new Set<RegionId>();
+  #hasDeferredTransfers = false;
   readonly #counts: Record<OperatorKind, number> = {
     leader: 0,
     region: 0,
@@ -66,7 +66,7 @@ export class OperatorController {
 
   /** True if non-urgent operators are waiting for other leader transfers to finish. */
   get holdsBack(): boolean {
-    return this.#holdsBack;
+    return this.#hasDeferredTransfers;
   }
 
   count(kind: OperatorKind): number {
@@ -125,7 +125,7 @@ export class OperatorController {
     if (operator === undefined || operator.plan.isPassive === true) return undefined;
     for (let step = operator.step; step !== undefined && isDone(step, info); step = operator.step) {
       operator.at++;
-      this.#handovers.delete(info.region.regionId);
+      this.#leaderTransfers.delete(info.region.regionId);
       operator.stepSinceMs = nowMs;
       operator.sentAtMs = Number.NEGATIVE_INFINITY;
     }
@@ -143,12 +143,13 @@ export class OperatorController {
     const instruction = instructionFor(step, info);
     if (instruction === undefined) return undefined;
     if (instruction.kind === 'transfer-leader') {
-      const isFull = !this.#handovers.has(info.region.regionId) && this.#handovers.size >= MAX_PATIENT_HANDOVERS;
+      const isFull =
+        !this.#leaderTransfers.has(info.region.regionId) && this.#leaderTransfers.size >= MAX_NON_URGENT_TRANSFERS;
       if (operator.plan.isPatient === true && isFull) {
-        this.#holdsBack = true;
+        this.#hasDeferredTransfers = true;
         return undefined;
       }
-      this.#handovers.add(info.region.regionId);
+      this.#leaderTransfers.add(info.region.regionId);
     }
     operator.sentAtMs = nowMs;
     return instruction;
@@ -158,12 +159,12 @@ export class OperatorController {
   tick(view: ClusterView): RegionInstruction[] {
     const { regions, config, nowMs } = view;
     const instructions: RegionInstruction[] = [];
-    this.#holdsBack = false;
+    this.#hasDeferredTransfers = false;
     for (const operator of [...this.#operators.values()]) {
       const { regionId } = operator.plan;
       const info = regions.get(regionId);
       if (info === undefined) this.#end(operator, operator.step?.kind === 'merge' ? 'success' : 'cancelled');
-      else if (isLate(operator, config, nowMs)) this.#end(operator, 'timeout');
+      else if (isTimedOut(operator, config, nowMs)) this.#end(operator, 'timeout');
       else if (hasLostTarget(operator, regions) || waitsForLostStore(operator, view)) this.#end(operator, 'cancelled');
       else {
         const instruction = this.advance(info, config, nowMs);
@@ -209,7 +210,7 @@ export class OperatorController {
     const { regionId, kind, partner } = operator.plan;
     operator.state = state;
     this.#operators.delete(regionId);
-    this.#handovers.delete(regionId);
+    this.#leaderTransfers.delete(regionId);
     this.#influences.forget(operator);
     this.#counts[kind]--;
     this.#records.set(regionId, recordOf(operator));
@@ -240,7 +241,7 @@ function waitsForLostStore({ step }: Operator, { stores, config }: ClusterView):
   return store === undefined || store.silentMs >= config.storeDisconnectedMs || isTroubled(store);
 }
 
-function isLate(operator: Operator, config: ScheduleConfig, nowMs: number): boolean {
+function isTimedOut(operator: Operator, config: ScheduleConfig, nowMs: number): boolean {
   const { step, plan } = operator;
   const isLong = plan.isPassive === true || (step !== undefined && isSlow(step));
   return nowMs - operator.stepSinceMs > (isLong ? config.slowStepTimeoutMs : config.fastStepTimeoutMs);

@@ -7,7 +7,7 @@ import type { StoreId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo, weightOf } from '../cluster/region-info.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { OperatorController } from './operator-controller.ts';
-import { isApart, isolationOf, locationLabelsOf } from './rules/isolation.ts';
+import { isolationOf, locationLabelsOf, meetsIsolationLevel } from './rules/isolation.ts';
 import { admitsStore, type PlacementRule } from './rules/placement-rule.ts';
 import { canTakePeer, Scores } from './scores.ts';
 
@@ -35,7 +35,7 @@ export function bestTarget(
   for (const store of view.stores.values()) {
     const { storeId, labels } = store.store;
     if (peerOnStore(info.region, storeId) !== undefined || taken.includes(storeId)) continue;
-    if (!admitsStore(rule, labels) || !isApart(view, rule, store, siblings)) continue;
+    if (!admitsStore(rule, labels) || !meetsIsolationLevel(view, rule, store, siblings)) continue;
     if (!canTakePeer(view, store, operators)) continue;
     const isolation = isolationOf(view.stores, places, storeId, others);
     const score = scores.region(store, bytes);

@@ -6,9 +6,9 @@ import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { failureOf, isSilent } from './store-condition.ts';
 
-type IsThere = (storeId: StoreId) => boolean;
+type IsStoreAvailable = (storeId: StoreId) => boolean;
 
-export function hasMajority(region: Region, isThere: IsThere): boolean {
+export function hasMajority(region: Region, isThere: IsStoreAvailable): boolean {
   if (!isMajority(region.peers.filter(isFutureVoter), isThere)) return false;
   return !isJoint(region) || isMajority(region.peers.filter(isPresentVoter), isThere);
 }
@@ -18,7 +18,7 @@ function isPresentVoter({ role }: PeerDescriptor): boolean {
   return role === 'voter' || role === 'demoting-voter';
 }
 
-function isMajority(voters: readonly PeerDescriptor[], isThere: IsThere): boolean {
+function isMajority(voters: readonly PeerDescriptor[], isThere: IsStoreAvailable): boolean {
   return 2 * voters.filter(({ storeId }) => isThere(storeId)).length > voters.length;
 }
 

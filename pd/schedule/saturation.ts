@@ -8,7 +8,7 @@ import type { StoreCpu } from '../protocol/activity.ts';
 import { type ClusterView, mayLead } from './cluster-view.ts';
 
 /** A store has room below this fraction of the saturation threshold. The gap keeps load from moving back. */
-const ROOM_SHARE = 0.8;
+const HEADROOM_RATIO = 0.8;
 /** On a machine with fewer idle cores, a store could only take CPU time from the other processes. */
 const MIN_IDLE_CORES = 0.5;
 
@@ -18,13 +18,13 @@ export function cpuOf({ config, stores, activities }: ClusterView, storeId: Stor
 }
 
 /** Returns the fraction of a core up to which a store has room. */
-export function roomLimit({ config }: ClusterView): number {
-  return (ROOM_SHARE * config.hotRegionStoreCpu) / 100;
+export function headroomCpuLimit({ config }: ClusterView): number {
+  return (HEADROOM_RATIO * config.hotRegionStoreCpu) / 100;
 }
 
-export function hasRoom(view: ClusterView, storeId: StoreId): boolean {
+export function hasCpuHeadroom(view: ClusterView, storeId: StoreId): boolean {
   const cpu = cpuOf(view, storeId);
-  return cpu === undefined || (cpu.busy <= roomLimit(view) && cpu.idleCores >= MIN_IDLE_CORES);
+  return cpu === undefined || (cpu.busy <= headroomCpuLimit(view) && cpu.idleCores >= MIN_IDLE_CORES);
 }
 
 /** Returns whether the store was at the threshold in its last two reports. */
@@ -47,6 +47,6 @@ export function refusalToRelieve(view: ClusterView, storeId: StoreId): ReliefRef
   if (cpuOf(view, storeId) !== undefined && !isSaturated(view, storeId)) return 'not-saturated';
   if (servesOwnClients(view, storeId)) return 'own-clients';
   for (const [id, store] of view.stores)
-    if (id !== storeId && mayLead(view, store) && hasRoom(view, id)) return undefined;
+    if (id !== storeId && mayLead(view, store) && hasCpuHeadroom(view, id)) return undefined;
   return 'no-room';
 }

@@ -34,7 +34,7 @@ interface Range {
   readonly unit?: number;
 }
 
-function whole(key: KeyOf<number>, { from, to, unit = 1 }: Range): Setting {
+function integerSetting(key: KeyOf<number>, { from, to, unit = 1 }: Range): Setting {
   return {
     show: (config) => String(config[key] / unit),
     read: (text) => {
@@ -110,26 +110,26 @@ const isolationLevel: Setting = {
 export const MIN_STORE_DOWN_MS = 30 * SECOND_MS;
 
 const SETTINGS: Readonly<Record<string, Setting>> = {
-  'max-replicas': whole('maxReplicas', { from: 1, to: 9 }),
+  'max-replicas': integerSetting('maxReplicas', { from: 1, to: 9 }),
   'location-labels': locationLabels,
   'isolation-level': isolationLevel,
   'max-store-down-time': duration('maxStoreDownMs', MIN_STORE_DOWN_MS),
-  'leader-schedule-limit': whole('leaderScheduleLimit', { from: 0, to: 10_000 }),
-  'region-schedule-limit': whole('regionScheduleLimit', { from: 0, to: 10_000 }),
-  'replica-schedule-limit': whole('replicaScheduleLimit', { from: 0, to: 10_000 }),
-  'merge-schedule-limit': whole('mergeScheduleLimit', { from: 0, to: 64 }),
-  'hot-region-schedule-limit': whole('hotRegionScheduleLimit', { from: 0, to: 10_000 }),
-  'hot-region-cache-hits-threshold': whole('hotRegionCacheHits', { from: 1, to: 1000 }),
-  'hot-region-split-load': whole('hotRegionSplitLoad', { from: 0, to: 1e9 }),
-  'hot-region-store-cpu': whole('hotRegionStoreCpu', { from: 0, to: 100 }),
-  'max-merge-region-size': whole('maxMergeRegionBytes', { from: 0, to: 1_048_576, unit: MEGABYTE }),
-  'max-merge-region-keys': whole('maxMergeRegionKeys', { from: 0, to: 1e12 }),
+  'leader-schedule-limit': integerSetting('leaderScheduleLimit', { from: 0, to: 10_000 }),
+  'region-schedule-limit': integerSetting('regionScheduleLimit', { from: 0, to: 10_000 }),
+  'replica-schedule-limit': integerSetting('replicaScheduleLimit', { from: 0, to: 10_000 }),
+  'merge-schedule-limit': integerSetting('mergeScheduleLimit', { from: 0, to: 64 }),
+  'hot-region-schedule-limit': integerSetting('hotRegionScheduleLimit', { from: 0, to: 10_000 }),
+  'hot-region-cache-hits-threshold': integerSetting('hotRegionCacheHits', { from: 1, to: 1000 }),
+  'hot-region-split-load': integerSetting('hotRegionSplitLoad', { from: 0, to: 1e9 }),
+  'hot-region-store-cpu': integerSetting('hotRegionStoreCpu', { from: 0, to: 100 }),
+  'max-merge-region-size': integerSetting('maxMergeRegionBytes', { from: 0, to: 1_048_576, unit: MEGABYTE }),
+  'max-merge-region-keys': integerSetting('maxMergeRegionKeys', { from: 0, to: 1e12 }),
   'split-merge-interval': duration('splitMergeIntervalMs', 0),
-  'max-snapshot-count': whole('maxSnapshotCount', { from: 1, to: 10_000 }),
-  'max-pending-peer-count': whole('maxPendingPeerCount', { from: 1, to: 1_000_000 }),
-  'store-limit': whole('storeLimitPerMinute', { from: 1, to: 1_000_000 }),
+  'max-snapshot-count': integerSetting('maxSnapshotCount', { from: 1, to: 10_000 }),
+  'max-pending-peer-count': integerSetting('maxPendingPeerCount', { from: 1, to: 1_000_000 }),
+  'store-limit': integerSetting('storeLimitPerMinute', { from: 1, to: 1_000_000 }),
   'low-space-ratio': ratio('lowSpaceRatio'),
-  'slow-store-score': whole('slowStoreScore', { from: 1, to: 101 }),
+  'slow-store-score': integerSetting('slowStoreScore', { from: 1, to: 101 }),
   'evict-leader-stores': evictLeaderStores,
   'paused-schedulers': pausedSchedulers,
 };

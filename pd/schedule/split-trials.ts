@@ -30,7 +30,7 @@ const EXTRA_WRITES = 4;
 const EXTRA_KEYS = 2;
 
 /** Returns whether the load that a store loses with half of a region exceeds that of the extra two-phase commits. */
-export function splitPays(region: HotRegion): boolean {
+export function isSplitWorthwhile(region: HotRegion): boolean {
   return leaderWork(region) / 2 > loadOfWrite(EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
 }
 

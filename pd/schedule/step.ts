@@ -40,13 +40,13 @@ export function isDone(step: Step, info: RegionInfo): boolean {
     case 'transfer-leader':
       return info.leader?.storeId === step.to;
     case 'add-learner': {
-      const peer = sameIn(region, step.peer);
+      const peer = findPeer(region, step.peer);
       return peer !== undefined && isPeerHealthy(info, peer);
     }
     case 'promote':
-      return sameIn(region, step.peer)?.role === 'voter';
+      return findPeer(region, step.peer)?.role === 'voter';
     case 'remove-peer':
-      return sameIn(region, step.peer) === undefined;
+      return findPeer(region, step.peer) === undefined;
     case 'enter-joint':
       return (
         step.promoted.every((peer) => hasRole(region, peer, 'incoming-voter', 'voter')) &&
@@ -76,9 +76,9 @@ export function isImpossible(step: Step, info: RegionInfo): boolean {
       return peer !== undefined && peer.peerId !== step.peer.peerId;
     }
     case 'promote':
-      return sameIn(region, step.peer) === undefined;
+      return findPeer(region, step.peer) === undefined;
     case 'enter-joint':
-      return [...step.promoted, ...step.demoted].some((peer) => sameIn(region, peer) === undefined);
+      return [...step.promoted, ...step.demoted].some((peer) => findPeer(region, peer) === undefined);
     case 'remove-peer':
     case 'leave-joint':
     case 'merge':
@@ -111,7 +111,7 @@ export function confChangesOf(step: Step): number {
 
 /** Returns the amount by which a step in progress may already have increased the conf_ver. */
 export function confChangesSoFar(step: Step, { region }: RegionInfo): number {
-  if (step.kind === 'add-learner') return sameIn(region, step.peer) === undefined ? 0 : 1;
+  if (step.kind === 'add-learner') return findPeer(region, step.peer) === undefined ? 0 : 1;
   return step.kind === 'merge' ? 1 : 0;
 }
 
@@ -130,11 +130,11 @@ export function instructionFor(step: Step, info: RegionInfo): RegionInstruction 
     case 'promote':
       return { ...address, kind: 'change-peers', changes: [{ kind: 'add-voter', peer: asVoter(step.peer) }] };
     case 'remove-peer':
-      if (leader.peerId === step.peer.peerId) return leadElsewhere(info, [step.peer]);
+      if (leader.peerId === step.peer.peerId) return transferLeaderAway(info, [step.peer]);
       return { ...address, kind: 'change-peers', changes: [{ kind: 'remove', peer: step.peer }] };
     case 'enter-joint': {
       if (step.demoted.some(({ peerId }) => peerId === leader.peerId)) {
-        const elsewhere = leadElsewhere(info, step.demoted);
+        const elsewhere = transferLeaderAway(info, step.demoted);
         if (elsewhere !== undefined) return elsewhere;
       }
       const changes: PeerChange[] = [
@@ -179,7 +179,7 @@ export function describeStep(step: Step): string {
   }
 }
 
-function leadElsewhere(info: RegionInfo, leaving: readonly PeerDescriptor[]): RegionInstruction | undefined {
+function transferLeaderAway(info: RegionInfo, leaving: readonly PeerDescriptor[]): RegionInstruction | undefined {
   const { region, leader } = info;
   const to = region.peers.find(
     (peer) =>
@@ -189,12 +189,12 @@ function leadElsewhere(info: RegionInfo, leaving: readonly PeerDescriptor[]): Re
   return { regionId: region.regionId, epoch: region.epoch, target: leader, kind: 'transfer-leader', to };
 }
 
-function sameIn(region: Region, { peerId }: PeerDescriptor): PeerDescriptor | undefined {
+function findPeer(region: Region, { peerId }: PeerDescriptor): PeerDescriptor | undefined {
   return region.peers.find((peer) => peer.peerId === peerId);
 }
 
 function hasRole(region: Region, peer: PeerDescriptor, ...roles: readonly PeerDescriptor['role'][]): boolean {
-  const same = sameIn(region, peer);
+  const same = findPeer(region, peer);
   return same !== undefined && roles.includes(same.role);
 }
 

@@ -14,7 +14,7 @@ export type StoreCondition = 'up' | 'disconnected' | 'down' | 'offline' | 'tombs
 
 export const STORE_CONDITIONS: readonly StoreCondition[] = ['up', 'disconnected', 'down', 'offline', 'tombstone'];
 
-export interface HeardStore {
+export interface StoreLiveness {
   readonly store: Pick<StoreDescriptor, 'state'>;
   readonly heartbeat?: StoreHeartbeat | undefined;
   /** The milliseconds since the store's last heartbeat. */
@@ -24,7 +24,7 @@ export interface HeardStore {
 }
 
 export function conditionOf(
-  heard: HeardStore,
+  heard: StoreLiveness,
   config: Pick<ScheduleConfig, 'maxStoreDownMs' | 'storeDisconnectedMs'>,
 ): StoreCondition {
   if (heard.store.state !== 'up') return heard.store.state;
@@ -33,11 +33,11 @@ export function conditionOf(
 }
 
 /** Returns whether PD has lost contact with the store. */
-export function isSilent(heard: HeardStore, config: Pick<ScheduleConfig, 'storeDisconnectedMs'>): boolean {
+export function isSilent(heard: StoreLiveness, config: Pick<ScheduleConfig, 'storeDisconnectedMs'>): boolean {
   return heard.isCutOff === true || heard.silentMs >= config.storeDisconnectedMs;
 }
 
 /** Returns the reason if the store's last heartbeat said that it has failed. */
-export function failureOf({ heartbeat }: Pick<HeardStore, 'heartbeat'>): string | undefined {
+export function failureOf({ heartbeat }: Pick<StoreLiveness, 'heartbeat'>): string | undefined {
   return findTrouble(heartbeat?.troubles, 'failed')?.reason;
 }

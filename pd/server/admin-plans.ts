@@ -29,12 +29,12 @@ export function plansFor(view: ClusterView, wanted: AdminOperator): readonly Ope
       return plan([{ kind: 'transfer-leader', to: peer.storeId }]);
     }
     case 'add-peer':
-      return plan(members(info, [...votersOf(info), newcomer(view, info, wanted.storeId)]));
+      return plan(members(info, [...votersOf(info), newPeer(view, info, wanted.storeId)]));
     case 'remove-peer':
       return plan(members(info, without(info, wanted.storeId), wanted.storeId));
     case 'transfer-peer':
       return plan(
-        members(info, [...without(info, wanted.fromStoreId), newcomer(view, info, wanted.storeId)], wanted.fromStoreId),
+        members(info, [...without(info, wanted.fromStoreId), newPeer(view, info, wanted.storeId)], wanted.fromStoreId),
       );
     case 'split-region':
       return plan([{ kind: 'split', keys: [], version: info.region.epoch.version }]);
@@ -66,7 +66,7 @@ function votersOf({ region }: RegionInfo): readonly PeerDescriptor[] {
   return region.peers.filter(isFutureVoter);
 }
 
-function newcomer(view: ClusterView, { region }: RegionInfo, to: number): PeerDescriptor {
+function newPeer(view: ClusterView, { region }: RegionInfo, to: number): PeerDescriptor {
   const storeId = storeOf(view, to);
   if (peerOnStore(region, storeId) !== undefined) refuse(`store ${storeId} has a replica of region ${region.regionId}`);
   const peerId = view.takePeerId();

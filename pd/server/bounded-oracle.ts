@@ -8,7 +8,7 @@ import { type Clock, reportIfBug, type Ts, type ValueOrPromise } from '../../bas
 import type { TimestampOracle } from '../client/timestamp-oracle.ts';
 import { TimestampState } from '../cluster/tso.ts';
 
-export interface BoundKeeper {
+export interface TsoBoundStorage {
   /** Resolves when `boundMs` is durable, so that the next PD instance will read it. */
   save(boundMs: number): Promise<void>;
   close(): Promise<void>;
@@ -16,20 +16,20 @@ export interface BoundKeeper {
 
 export class BoundedOracle implements TimestampOracle {
   readonly #clock: Clock;
-  readonly #keeper: BoundKeeper;
+  readonly #boundStorage: TsoBoundStorage;
   readonly #state: TimestampState;
   #saving: Promise<void> | undefined;
 
   /** `durableMs` is the last persisted bound, or 0 for a new cluster. */
-  constructor(clock: Clock, durableMs: number, keeper: BoundKeeper) {
+  constructor(clock: Clock, durableMs: number, keeper: TsoBoundStorage) {
     this.#clock = clock;
-    this.#keeper = keeper;
+    this.#boundStorage = keeper;
     this.#state = new TimestampState(durableMs, clock.nowMs());
   }
 
   async close(): Promise<void> {
     await this.#saving?.catch(reportIfBug);
-    await this.#keeper.close();
+    await this.#boundStorage.close();
   }
 
   getTs(): ValueOrPromise<Ts> {
@@ -65,7 +65,7 @@ export class BoundedOracle implements TimestampOracle {
   async #save(): Promise<void> {
     const boundMs = this.#state.wantedBoundMs(this.#state.nowMs(this.#clock));
     if (boundMs === undefined) return;
-    await this.#keeper.save(boundMs);
+    await this.#boundStorage.save(boundMs);
     this.#state.boundSaved(boundMs);
   }
 }

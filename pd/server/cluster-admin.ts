@@ -4,15 +4,15 @@
  */
 
 import { NEWEST_FEATURE_VERSION, type ProcessVersion, type RegionId, type StoreId } from '../../base/index.ts';
-import type { AdminOperator, AdminQuestion, RuleChangeQuestion } from '../client/admin-requests.ts';
+import type { AdminOperator, AdminRequest, RuleChangeRequest } from '../client/admin-requests.ts';
 import type {
-  AdminAnswer,
-  FeatureAnswer,
+  AdminResponse,
+  FeatureResponse,
   PdAdmin,
-  RegionAnswer,
-  SafePointAnswer,
-  SchedulerAnswer,
-  StoreAnswer,
+  RegionResponse,
+  SafePointResponse,
+  SchedulerResponse,
+  StoreResponse,
 } from '../client/pd-admin.ts';
 import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
 import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
@@ -26,7 +26,7 @@ import { hexKeysOf, type Recovery, type RecoveryHost } from '../recovery/recover
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
 import { type Coordinator, LIMITS } from '../schedule/coordinator.ts';
-import { type Asked, explainRegion, type Reason } from '../schedule/explain-region.ts';
+import { type ExplainContext, explainRegion, type Reason } from '../schedule/explain-region.ts';
 import { explainStore } from '../schedule/explain-store.ts';
 import { type Settings, shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
@@ -67,11 +67,11 @@ export class ClusterAdmin implements PdAdmin {
     this.#host = host;
   }
 
-  async ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
-    return (await this.#answer(question)) as AdminAnswer<Question['kind']>;
+  async ask<Question extends AdminRequest>(question: Question): Promise<AdminResponse<Question['kind']>> {
+    return (await this.#handleRequest(question)) as AdminResponse<Question['kind']>;
   }
 
-  async #answer(question: AdminQuestion): Promise<unknown> {
+  async #handleRequest(question: AdminRequest): Promise<unknown> {
     switch (question.kind) {
       case 'stores':
         return this.#stores();
@@ -80,7 +80,7 @@ export class ClusterAdmin implements PdAdmin {
       case 'regions':
         return this.#regions(question);
       case 'region':
-        return regionAnswer(regionOf(this.#host.view(), question.regionId), this.#host.view());
+        return regionResponse(regionOf(this.#host.view(), question.regionId), this.#host.view());
       case 'operators':
         return this.#host.coordinator.operators.running;
       case 'schedulers':
@@ -94,9 +94,9 @@ export class ClusterAdmin implements PdAdmin {
       case 'hot-stores':
         return hotStores(this.#host.view());
       case 'why-region':
-        return explainRegion(this.#asked(), regionOf(this.#host.view(), question.regionId));
+        return explainRegion(this.#explainContext(), regionOf(this.#host.view(), question.regionId));
       case 'why-store':
-        return this.#whyStore(question.storeId);
+        return this.#explainStore(question.storeId);
       case 'rules':
         return shownRules(this.#host.state().rules, this.#host.view(), question.prefix);
       case 'placement-states':
@@ -119,12 +119,12 @@ export class ClusterAdmin implements PdAdmin {
       case 'set':
         return await this.#set(() => [question.name, question.value]);
       default:
-        await this.#act(question);
+        await this.#applyCommand(question);
         return null;
     }
   }
 
-  #features(): FeatureAnswer {
+  #features(): FeatureResponse {
     const state = this.#host.state();
     const leader = { process: 'the PD leader', version: NEWEST_FEATURE_VERSION };
     const processes = [leader, ...this.#host.memberVersions(), ...storeVersions(state.stores.values())];
@@ -137,7 +137,7 @@ export class ClusterAdmin implements PdAdmin {
     return state;
   }
 
-  async #act(question: AdminQuestion): Promise<void> {
+  async #applyCommand(question: AdminRequest): Promise<void> {
     switch (question.kind) {
       case 'remove-store':
         return await this.#host.removeStore(question.storeId as StoreId);
@@ -191,7 +191,7 @@ export class ClusterAdmin implements PdAdmin {
     return shownSettings(this.#host.view().config);
   }
 
-  async #changeRules(question: RuleChangeQuestion): Promise<void> {
+  async #changeRules(question: RuleChangeRequest): Promise<void> {
     const change = ruleChangeOf(question);
     const state = this.#host.state();
     if (question.isTrial === true) rulesAfter(state.rules, change, this.#host.view());
@@ -210,7 +210,7 @@ export class ClusterAdmin implements PdAdmin {
     throw new PdError('invalid-value', `another operator is running for region ${operator.regionId}; cancel it first`);
   }
 
-  #stores(): readonly StoreAnswer[] {
+  #stores(): readonly StoreResponse[] {
     const view = this.#host.view();
     return this.#host.stores().map((store) => {
       const { storeId, address, statusAddress, version, labels, startedAtMs, lastHeartbeatMs } = store;
@@ -238,19 +238,19 @@ export class ClusterAdmin implements PdAdmin {
     });
   }
 
-  #regions({ limit, storeId, fault }: Extract<AdminQuestion, { kind: 'regions' }>): readonly RegionAnswer[] {
+  #regions({ limit, storeId, fault }: Extract<AdminRequest, { kind: 'regions' }>): readonly RegionResponse[] {
     const view = this.#host.view();
     const { regions } = view;
-    const found: RegionAnswer[] = [];
+    const found: RegionResponse[] = [];
     const candidates = storeId === undefined ? regions.values() : regions.peersOn(storeId as StoreId);
     for (const info of candidates) {
       if (found.length >= Math.min(limit, MAX_REGIONS)) break;
-      if (fault === undefined || faultsOf(view, info).includes(fault)) found.push(regionAnswer(info, view));
+      if (fault === undefined || faultsOf(view, info).includes(fault)) found.push(regionResponse(info, view));
     }
     return found;
   }
 
-  #schedulers(): readonly SchedulerAnswer[] {
+  #schedulers(): readonly SchedulerResponse[] {
     const { config } = this.#host.view();
     const { operators } = this.#host.coordinator;
     return SCHEDULERS.map((name) => {
@@ -260,7 +260,7 @@ export class ClusterAdmin implements PdAdmin {
     });
   }
 
-  #safePoints(): SafePointAnswer {
+  #safePoints(): SafePointResponse {
     const gc = this.#host.gcState();
     return {
       gcSafePoint: String(gc.gcSafePoint),
@@ -273,9 +273,9 @@ export class ClusterAdmin implements PdAdmin {
     };
   }
 
-  #whyStore(storeId: number): readonly Reason[] {
+  #explainStore(storeId: number): readonly Reason[] {
     const store = this.#store(storeId);
-    const asked = this.#asked();
+    const asked = this.#explainContext();
     const seen = asked.view.stores.get(store.storeId) ?? { store, heartbeat: undefined, silentMs: 0 };
     return explainStore(asked, seen);
   }
@@ -285,7 +285,7 @@ export class ClusterAdmin implements PdAdmin {
     return this.#host.recovery.isRunning ? undefined : this.#host.coordinator.pdHome;
   }
 
-  #asked(): Asked {
+  #explainContext(): ExplainContext {
     const { coordinator } = this.#host;
     return {
       operators: coordinator.operators,
@@ -313,7 +313,7 @@ function withItem<Item>(items: readonly Item[], item: Item, isIn: boolean): stri
   return (isIn ? [...others, item] : others).join(',');
 }
 
-function regionAnswer(info: RegionInfo, view: ClusterView): RegionAnswer {
+function regionResponse(info: RegionInfo, view: ClusterView): RegionResponse {
   const { region, leader, downPeers, pendingPeers, approximateBytes, approximateKeys } = info;
   return {
     regionId: region.regionId,

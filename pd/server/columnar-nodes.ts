@@ -4,7 +4,7 @@
  * or is removed.
  */
 
-import type { ColumnarNodeAnswer } from '../client/pd-admin.ts';
+import type { ColumnarNodeResponse } from '../client/pd-admin.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { DurableState } from '../state/durable-state.ts';
 
@@ -13,7 +13,7 @@ export type ColumnarNodeList = Pick<DurableState, 'columnarNodes'>;
 /** The limit is low because every node consumes the whole change feed and every query goes to all nodes. */
 const MAX_NODES = 32;
 
-export function columnarNodes({ columnarNodes: nodes = [] }: ColumnarNodeList): readonly ColumnarNodeAnswer[] {
+export function columnarNodes({ columnarNodes: nodes = [] }: ColumnarNodeList): readonly ColumnarNodeResponse[] {
   return nodes.map((address, at) => ({ share: at + 1, address }));
 }
 

@@ -1,13 +1,13 @@
 /** Builds the responses of the administration API about hot regions and the load of stores. */
 
-import type { HotRegionAnswer, HotStoreAnswer } from '../client/pd-admin.ts';
+import type { HotRegionResponse, HotStoreResponse } from '../client/pd-admin.ts';
 import type { FlowKind } from '../cluster/hot-regions.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 
 const MS_PER_SECOND = 1000;
 const MAX_REGIONS = 1000;
 
-export function hotRegions({ hot, config }: ClusterView, kind: FlowKind): readonly HotRegionAnswer[] {
+export function hotRegions({ hot, config }: ClusterView, kind: FlowKind): readonly HotRegionResponse[] {
   return [...(hot?.values() ?? [])]
     .filter((region) => region[kind].degree >= config.hotRegionCacheHits)
     .sort((a, b) => b[kind].requests - a[kind].requests || b[kind].bytes - a[kind].bytes || a.regionId - b.regionId)
@@ -23,7 +23,7 @@ export function hotRegions({ hot, config }: ClusterView, kind: FlowKind): readon
     }));
 }
 
-export function hotStores({ stores, hot }: ClusterView): readonly HotStoreAnswer[] {
+export function hotStores({ stores, hot }: ClusterView): readonly HotStoreResponse[] {
   return [...stores.values()].map(({ store: { storeId }, heartbeat }) => {
     const { total, intervalMs = MS_PER_SECOND } = heartbeat?.flow ?? {};
     const rate = (count = 0): number => Math.round((count * MS_PER_SECOND) / intervalMs);

@@ -8,7 +8,7 @@
 
 import { type Clock, type Disk, DiskError, type DiskFile } from '../../base/index.ts';
 import { SAVE_AHEAD_MS } from '../cluster/tso.ts';
-import { BoundedOracle, type BoundKeeper } from './bounded-oracle.ts';
+import { BoundedOracle, type TsoBoundStorage } from './bounded-oracle.ts';
 
 export interface LocalOracleOptions {
   readonly clock: Clock;
@@ -29,7 +29,7 @@ export async function readBoundFile(disk: Disk, path: string): Promise<number> {
   return Number(text);
 }
 
-class BoundFile implements BoundKeeper {
+class BoundFile implements TsoBoundStorage {
   readonly #disk: Disk;
   readonly #path: string;
   #file: DiskFile | undefined;

@@ -4,8 +4,8 @@
  */
 
 import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { AdminQuestion } from '../client/admin-requests.ts';
-import type { AdminAnswer } from '../client/pd-admin.ts';
+import type { AdminRequest } from '../client/admin-requests.ts';
+import type { AdminResponse } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
 import type {
   GcState,
@@ -21,52 +21,52 @@ import { type PlacementDriver, statisticsOf, withLeader } from './placement-driv
 
 export class LocalPdClient implements PdClient {
   readonly clusterId: bigint;
-  readonly #driver: PlacementDriver;
+  readonly #pd: PlacementDriver;
   #listeners: ((instruction: RegionInstruction) => void)[] = [];
 
   constructor(driver: PlacementDriver) {
-    this.#driver = driver;
+    this.#pd = driver;
     this.clusterId = driver.clusterId;
   }
 
   getTs(): ValueOrPromise<Ts> {
-    return this.#driver.getTs();
+    return this.#pd.getTs();
   }
 
   async isBootstrapped(): Promise<boolean> {
-    return this.#driver.isBootstrapped;
+    return this.#pd.isBootstrapped;
   }
 
   bootstrap(store: StoreDescriptor, region: Region): Promise<void> {
-    return this.#driver.bootstrap(store, region);
+    return this.#pd.bootstrap(store, region);
   }
 
   allocateIds(count: number): Promise<number> {
-    return this.#driver.allocateIds(count);
+    return this.#pd.allocateIds(count);
   }
 
   putStore(store: StoreDescriptor): Promise<void> {
-    return this.#driver.putStore(store);
+    return this.#pd.putStore(store);
   }
 
   async getStore(storeId: StoreId): Promise<StoreDescriptor | undefined> {
-    return this.#driver.getStore(storeId);
+    return this.#pd.getStore(storeId);
   }
 
   async getAllStores(options?: { readonly includeTombstones: boolean }): Promise<readonly StoreDescriptor[]> {
-    return this.#driver.getAllStores(options);
+    return this.#pd.getAllStores(options);
   }
 
   async storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined> {
-    return this.#driver.storeHeartbeat(heartbeat, inventory);
+    return this.#pd.storeHeartbeat(heartbeat, inventory);
   }
 
   async getStoreReport(storeId: StoreId): Promise<StoreHeartbeat | undefined> {
-    return this.#driver.storeReport(storeId);
+    return this.#pd.storeReport(storeId);
   }
 
   regionHeartbeat(heartbeat: RegionHeartbeat): void {
-    this.#driver.regionHeartbeat(heartbeat, this.#deliver);
+    this.#pd.regionHeartbeat(heartbeat, this.#deliver);
   }
 
   onInstruction(listener: (instruction: RegionInstruction) => void): void {
@@ -77,54 +77,54 @@ export class LocalPdClient implements PdClient {
   onReconnect(_listener: () => void): void {}
 
   askBatchSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
-    return this.#driver.askBatchSplit(region, count);
+    return this.#pd.askBatchSplit(region, count);
   }
 
   async reportBatchSplit(regions: readonly Region[]): Promise<void> {
-    this.#driver.reportBatchSplit(regions);
+    this.#pd.reportBatchSplit(regions);
   }
 
   async getRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    return answer(this.#driver.getRegion(regionKey));
+    return toRegionResult(this.#pd.getRegion(regionKey));
   }
 
   async getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined> {
-    return answer(this.#driver.getRegionById(regionId));
+    return toRegionResult(this.#pd.getRegionById(regionId));
   }
 
   async scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]> {
-    return this.#driver.scanRegions(range, limit).map((info) => ({
+    return this.#pd.scanRegions(range, limit).map((info) => ({
       ...withLeader(info),
-      statistics: statisticsOf(info, this.#driver.isScheduling(info.region.regionId)),
+      statistics: statisticsOf(info, this.#pd.isScheduling(info.region.regionId)),
     }));
   }
 
   splitRegions(keys: readonly Key[]): ReturnType<PdClient['splitRegions']> {
-    return this.#driver.splitRegions(keys);
+    return this.#pd.splitRegions(keys);
   }
 
   async scatterRegions(regionIds: readonly RegionId[]): Promise<void> {
-    await this.#driver.scatterRegions(regionIds);
+    await this.#pd.scatterRegions(regionIds);
   }
 
   async getGcState(): Promise<GcState> {
-    return this.#driver.gcState;
+    return this.#pd.gcState;
   }
 
   async advanceTxnSafePoint(target: Ts): Promise<Ts> {
-    return (await this.#driver.advanceTxnSafePoint(target)).txnSafePoint;
+    return (await this.#pd.advanceTxnSafePoint(target)).txnSafePoint;
   }
 
   async advanceGcSafePoint(target: Ts): Promise<Ts> {
-    return (await this.#driver.advanceGcSafePoint(target)).gcSafePoint;
+    return (await this.#pd.advanceGcSafePoint(target)).gcSafePoint;
   }
 
   async setGcBarrier(barrierId: string, ts: Ts, ttlSeconds: number): Promise<void> {
-    await this.#driver.holdGarbage(barrierId, ts, ttlSeconds);
+    await this.#pd.holdGarbage(barrierId, ts, ttlSeconds);
   }
 
-  ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
-    return this.#driver.admin.ask(question);
+  ask<Question extends AdminRequest>(question: Question): Promise<AdminResponse<Question['kind']>> {
+    return this.#pd.admin.ask(question);
   }
 
   async close(): Promise<void> {
@@ -136,6 +136,6 @@ export class LocalPdClient implements PdClient {
   };
 }
 
-function answer(info: Parameters<typeof withLeader>[0] | undefined): RegionWithLeader | undefined {
+function toRegionResult(info: Parameters<typeof withLeader>[0] | undefined): RegionWithLeader | undefined {
   return info === undefined ? undefined : withLeader(info);
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Env, TimerHandle } from '../../base/index.ts';
-import { NOTICE_WAIT_MS, type NoticeAnswer, type NoticeCursor } from '../client/pd-admin.ts';
+import { NOTICE_WAIT_MS, type NoticeCursor, type NoticeResponse } from '../client/pd-admin.ts';
 import { PdError } from '../protocol/messages.ts';
 
 /** Beyond these limits, requests are rejected and their clients poll instead. */
@@ -36,7 +36,7 @@ export class NoticeBoard {
   }
 
   /** Resolves with the topics published after `cursor` as soon as there are any, or with none after a timeout. */
-  async next(cursor: NoticeCursor | undefined): Promise<NoticeAnswer> {
+  async next(cursor: NoticeCursor | undefined): Promise<NoticeResponse> {
     const isKnown = cursor?.boardId === this.#boardId;
     if (isKnown && cursor.sequence === this.#sequence) await this.#untilPublished();
     if (this.#isClosed) throw new PdError('unavailable', 'not leader');

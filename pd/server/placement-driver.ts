@@ -35,14 +35,14 @@ import {
   withoutBarrier,
 } from '../cluster/gc.ts';
 import { HotRegions } from '../cluster/hot-regions.ts';
-import { infoOfHeartbeat, peerOnStore, type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
+import { infoOfHeartbeat, infoWithoutHeartbeat, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import { StoreReports } from '../cluster/store-reports.ts';
 import {
   checkBootstrap,
   checkRemoval,
   clusterVersion,
-  isKnownThere,
+  isRegisteredAtAddress,
   withStore,
   withStoreState,
 } from '../cluster/store-rules.ts';
@@ -93,7 +93,7 @@ export interface PlacementDriverOptions {
 export type InstructionListener = (instruction: RegionInstruction) => void;
 
 /** The dependencies of a PlacementDriver. */
-export interface DriverParts {
+export interface PdDependencies {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly logger?: Logger | undefined;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
@@ -117,7 +117,7 @@ const CLUSTER_ID_BITS = 47;
  */
 const IDS_PER_SECOND = 1000;
 const TICK_MS = 500;
-const FEED_MS = 50;
+const RESCHEDULE_DELAY_MS = 50;
 const SPLIT_WAIT_MS = 20_000;
 const SPLIT_POLL_MS = 50;
 const MAX_SPLIT_POLL_MS = 400;
@@ -127,13 +127,13 @@ const MAX_AHEAD_MS = 24 * 3_600_000;
 
 export class PlacementDriver {
   readonly clusterId: bigint;
-  readonly #env: DriverParts['env'];
+  readonly #env: PdDependencies['env'];
   readonly #logger: Logger | undefined;
-  readonly #keeper: StateKeeper;
+  readonly #stateKeeper: StateKeeper;
   readonly #ids: IdAllocator;
   readonly #oracle: BoundedOracle;
   readonly #tree: RegionTree;
-  readonly #parts: DriverParts;
+  readonly #parts: PdDependencies;
   readonly #reports = new StoreReports();
   readonly #hot = new HotRegions();
   readonly #listeners = new Map<StoreId, InstructionListener>();
@@ -143,7 +143,7 @@ export class PlacementDriver {
   /** The state of each store at the last tick. */
   #conditions: ReadonlyMap<StoreId, StoreCondition> = new Map();
   readonly #troubles: TroubleLog;
-  readonly #claims = new AddressClaims();
+  readonly #addressClaims = new AddressClaims();
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
   readonly #coordinator = new Coordinator();
@@ -151,15 +151,15 @@ export class PlacementDriver {
   readonly #notices: NoticeBoard;
   readonly #ticks: PeriodicTask;
   readonly #barrierClock: BarrierClock;
-  #isFeeding = false;
+  #isReschedulePending = false;
   #isClosed = false;
 
-  constructor(parts: DriverParts) {
+  constructor(parts: PdDependencies) {
     const { env, logger, state, oracle, regions, schedule } = parts;
     this.#parts = parts;
     this.#env = env;
     this.#logger = logger;
-    this.#keeper = state;
+    this.#stateKeeper = state;
     this.#barrierClock = new BarrierClock(env.clock);
     this.#ids = new IdAllocator(state);
     this.#ids.skipTo(idsUsedBy(env.clock.nowMs(), state.state));
@@ -236,7 +236,7 @@ export class PlacementDriver {
       return withActiveVersion({ ...state, idBound, bootstrapRegion: region, stores }, version, members);
     });
     this.#ids.skipTo(highestId + 1);
-    this.#take(unheardInfo(region, region.peers[0]));
+    this.#putRegion(infoWithoutHeartbeat(region, region.peers[0]));
     this.#logger?.info(
       { storeId: store.storeId, regionId: region.regionId },
       'created the cluster with its first store and region',
@@ -258,17 +258,17 @@ export class PlacementDriver {
       return { ...state, stores };
     };
     await durably(() =>
-      this.#keeper.change(change).catch((error: unknown) => {
+      this.#stateKeeper.change(change).catch((error: unknown) => {
         // Accept a known store despite the disk error. Otherwise, a server that shares a full disk with PD could not
         // start.
-        if (!(error instanceof DiskError && isKnownThere(this.#state.stores, store))) throw error;
+        if (!(error instanceof DiskError && isRegisteredAtAddress(this.#state.stores, store))) throw error;
         this.#logger?.warn(
           { err: error, storeId: store.storeId },
           'failed to persist the registration of a known store; accepting it anyway',
         );
       }),
     );
-    this.#claims.settle(store.storeId);
+    this.#addressClaims.settle(store.storeId);
     this.#reports.expect(store.storeId, this.#nowMs);
   }
 
@@ -380,7 +380,7 @@ export class PlacementDriver {
     const nowMs = this.#nowMs;
     const known = this.#tree.get(heartbeat.region.regionId);
     const info = infoOfHeartbeat(heartbeat, nowMs, known);
-    if (!this.#take(info, known)) return false;
+    if (!this.#putRegion(info, known)) return false;
     const isChanged = known === undefined || !known.isHeard || isWorthSaving(known, info);
     if (isChanged) {
       this.#ids.skipTo(highestIdOf(heartbeat.region) + 1);
@@ -388,7 +388,7 @@ export class PlacementDriver {
     }
     const instruction = this.#coordinator.regionHeard(info, isChanged, this.#schedule, nowMs);
     if (instruction !== undefined && !this.recovery.isRunning) this.#send(instruction);
-    if (this.#coordinator.isHungry) this.#feedSoon();
+    if (this.#coordinator.isHungry) this.#rescheduleSoon();
     return true;
   }
 
@@ -396,11 +396,11 @@ export class PlacementDriver {
    * Runs the busy schedulers shortly. Otherwise, each batch of operators that take milliseconds would wait for the next
    * tick.
    */
-  #feedSoon(): void {
-    if (this.#isFeeding) return;
-    this.#isFeeding = true;
-    this.#env.timers.after(FEED_MS, () => {
-      this.#isFeeding = false;
+  #rescheduleSoon(): void {
+    if (this.#isReschedulePending) return;
+    this.#isReschedulePending = true;
+    this.#env.timers.after(RESCHEDULE_DELAY_MS, () => {
+      this.#isReschedulePending = false;
       if (this.#isClosed || this.recovery.isRunning) return;
       for (const instruction of this.#coordinator.feed(this.#view())) this.#send(instruction);
     });
@@ -450,7 +450,7 @@ export class PlacementDriver {
       const known = this.#tree.get(region.regionId);
       if (known !== undefined && compareEpochs(region.epoch, known.region.epoch) <= 0) continue;
       const leader = storeId === undefined ? undefined : peerOnStore(region, storeId);
-      this.#take({ ...unheardInfo(region, leader), term: known?.term ?? 0 });
+      this.#putRegion({ ...infoWithoutHeartbeat(region, leader), term: known?.term ?? 0 });
     }
   }
 
@@ -559,7 +559,7 @@ export class PlacementDriver {
   }
 
   get #state(): DurableState {
-    return this.#keeper.state;
+    return this.#stateKeeper.state;
   }
 
   get #nowMs(): number {
@@ -605,7 +605,7 @@ export class PlacementDriver {
 
   /** Throws PdError unless `claimant` may take the address of `former`. */
   #checkDisplaced(former: StoreDescriptor, claimant: StoreDescriptor): void {
-    this.#claims.check(this.#view(), former, claimant);
+    this.#addressClaims.check(this.#view(), former, claimant);
     this.#logger?.warn(
       { storeId: former.storeId, newcomer: claimant.storeId, address: former.address },
       this.#state.stores.has(claimant.storeId)
@@ -707,7 +707,7 @@ export class PlacementDriver {
     return { ...store, lastHeartbeatMs: this.#reports.expect(store.storeId, this.#nowMs).heardAtWallMs };
   }
 
-  #take(info: RegionInfo, known = this.#tree.get(info.region.regionId)): boolean {
+  #putRegion(info: RegionInfo, known = this.#tree.get(info.region.regionId)): boolean {
     if (!this.#tree.put(info)) return false;
     if (known === undefined || isWorthSaving(known, info)) this.#parts.regions.changed();
     return true;
@@ -719,7 +719,7 @@ export class PlacementDriver {
   }
 
   #change(change: (state: DurableState) => DurableState): Promise<DurableState> {
-    return durably(() => this.#keeper.change(change));
+    return durably(() => this.#stateKeeper.change(change));
   }
 }
 

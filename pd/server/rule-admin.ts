@@ -4,8 +4,8 @@
 
 import type { KeyRange } from '../../base/index.ts';
 import { type Key, keyFromBytes } from '../../base/index.ts';
-import type { RuleChangeQuestion } from '../client/admin-requests.ts';
-import type { AdminAnswer, HexRange, PlacementState } from '../client/pd-admin.ts';
+import type { RuleChangeRequest } from '../client/admin-requests.ts';
+import type { AdminResponse, HexRange, PlacementState } from '../client/pd-admin.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
@@ -19,13 +19,13 @@ import { groupJson, groupOf, ruleOf } from '../schedule/rules/rule-json.ts';
 const HEX = /^([0-9a-f]{2})*$/i;
 
 /** Lists the rule groups, including the default rule even if it was never set explicitly. */
-export function shownRules(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminAnswer<'rules'> {
+export function shownRules(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminResponse<'rules'> {
   return withDefault(groups, defaultRule(config))
     .filter(({ id }) => id.startsWith(prefix))
     .map(groupJson);
 }
 
-export function ruleChangeOf({ groups, rules, dropped }: RuleChangeQuestion): RuleChange {
+export function ruleChangeOf({ groups, rules, dropped }: RuleChangeRequest): RuleChange {
   return { groups: groups?.map(groupOf) ?? [], rules: rules?.map(ruleOf) ?? [], dropped: dropped ?? [] };
 }
 

@@ -1,7 +1,7 @@
 /** Logs when a trouble of a store begins and ends, and remembers since when PD has known of it. */
 
 import type { Logger, StoreId } from '../../base/index.ts';
-import type { StoreTroubleAnswer } from '../client/pd-admin.ts';
+import type { StoreTroubleResponse } from '../client/pd-admin.ts';
 import { findTrouble, type StoreTroubleKind } from '../protocol/store-trouble.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { troublesOf } from '../schedule/store-troubles.ts';
@@ -15,7 +15,7 @@ export class TroubleLog {
   }
 
   /** Returns the current troubles of a store with their durations. */
-  of(view: ClusterView, store: StoreView): readonly StoreTroubleAnswer[] {
+  of(view: ClusterView, store: StoreView): readonly StoreTroubleResponse[] {
     const sinceMs = this.#sinceMs.get(store.store.storeId);
     return troublesOf(view, store).map((trouble) => ({
       ...trouble,

@@ -22,7 +22,7 @@ import {
   type Timers,
   yieldNow,
 } from '../../base/index.ts';
-import { type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
+import { infoWithoutHeartbeat, type RegionInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { PeerRole, Region } from '../protocol/meta.ts';
 
@@ -62,7 +62,7 @@ export class RegionFile {
     this.#disk = disk;
     this.#timers = timers;
     this.#path = path;
-    if (firstRegion !== undefined) this.tree.put(unheardInfo(firstRegion, firstRegion.peers[0]));
+    if (firstRegion !== undefined) this.tree.put(infoWithoutHeartbeat(firstRegion, firstRegion.peers[0]));
   }
 
   /** Loads the file into the tree. A damaged file is ignored. Rejects with DiskError. */
@@ -143,7 +143,7 @@ export class RegionFile {
       peers,
     };
     this.tree.put(
-      unheardInfo(
+      infoWithoutHeartbeat(
         region,
         peers.find(({ peerId }) => peerId === leaderId),
       ),

@@ -15,14 +15,14 @@ import {
 } from '../message.ts';
 import type { LogGap, Storage } from './storage.ts';
 
-function standIn(index: number, term: number): Entry {
+function dummyEntry(index: number, term: number): Entry {
   return { type: 'EntryNormal', term, index, data: EMPTY_BYTES };
 }
 
 export class MemoryStorage implements Storage {
   #hardState = EMPTY_HARD_STATE;
   #snapshot: Snapshot = EMPTY_SNAPSHOT;
-  #entries: Entry[] = [standIn(0, 0)];
+  #entries: Entry[] = [dummyEntry(0, 0)];
 
   initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
     return { hardState: this.#hardState, confState: this.#snapshot.confState };
@@ -62,7 +62,7 @@ export class MemoryStorage implements Storage {
   applySnapshot(snapshot: Snapshot): boolean {
     if (this.#snapshot.index >= snapshot.index && this.#snapshot.index > 0) return false;
     this.#snapshot = snapshot;
-    this.#entries = [standIn(snapshot.index, snapshot.term)];
+    this.#entries = [dummyEntry(snapshot.index, snapshot.term)];
     return true;
   }
 
@@ -84,7 +84,7 @@ export class MemoryStorage implements Storage {
     if (index <= offset) return false;
     assert(index <= this.lastIndex(), `the log ends at ${this.lastIndex()} and cannot be compacted to ${index}`);
     const last = this.#entries[index - offset]!;
-    this.#entries = [standIn(last.index, last.term), ...this.#entries.slice(index - offset + 1)];
+    this.#entries = [dummyEntry(last.index, last.term), ...this.#entries.slice(index - offset + 1)];
     return true;
   }
 

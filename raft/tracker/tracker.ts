@@ -53,8 +53,8 @@ export class ProgressTracker {
   #progress: ProgressMap = new Map();
   #ids: readonly number[] = [];
   /** The voters that count for a quorum: all except those that unsafe recovery has abandoned. */
-  #deciding: JointConfig = EMPTY_TRACKER_CONFIG.voters;
-  #givenUp: { readonly gone: VoterSet; readonly last: number } | undefined;
+  #effectiveVoters: JointConfig = EMPTY_TRACKER_CONFIG.voters;
+  #excludedVoters: { readonly gone: VoterSet; readonly last: number } | undefined;
   readonly #votes = new Map<number, boolean>();
   readonly #acked = (id: number): number | undefined => this.#progress.get(id)?.match;
 
@@ -76,23 +76,25 @@ export class ProgressTracker {
     this.#config = config;
     this.#progress = progress;
     this.#ids = ascending(progress.keys());
-    this.#decide();
+    this.#updateEffectiveVoters();
   }
 
   /** Excludes the permanently lost voters in `gone` from quorums. If no voter remains, `last` decides alone. */
   giveUp(gone: VoterSet, last: number): void {
-    this.#givenUp = gone.size === 0 ? undefined : { gone, last };
-    this.#decide();
+    this.#excludedVoters = gone.size === 0 ? undefined : { gone, last };
+    this.#updateEffectiveVoters();
   }
 
-  #decide(): void {
+  #updateEffectiveVoters(): void {
     const { voters } = this.#config;
-    this.#deciding = this.#givenUp ? votersWithout(voters, this.#givenUp.gone, this.#givenUp.last) : voters;
+    this.#effectiveVoters = this.#excludedVoters
+      ? votersWithout(voters, this.#excludedVoters.gone, this.#excludedVoters.last)
+      : voters;
   }
 
   /** The voters that count for a quorum. */
   get deciding(): JointConfig {
-    return this.#deciding;
+    return this.#effectiveVoters;
   }
 
   get(id: number): Progress | undefined {
@@ -114,7 +116,7 @@ export class ProgressTracker {
 
   /** Returns the largest index that a quorum has acknowledged. */
   committedIndex(): number {
-    return jointCommittedIndex(this.#deciding, this.#acked);
+    return jointCommittedIndex(this.#effectiveVoters, this.#acked);
   }
 
   /** Returns whether a quorum has responded since `recentActive` was last cleared. */
@@ -138,11 +140,11 @@ export class ProgressTracker {
   }
 
   electionResult(): VoteResult {
-    return jointVoteResult(this.#deciding, this.#votes);
+    return jointVoteResult(this.#effectiveVoters, this.#votes);
   }
 
   /** Returns whether the members in `acks` include a quorum. */
   hasQuorum(acks: ReadonlyMap<number, boolean>): boolean {
-    return jointVoteResult(this.#deciding, acks) === 'VoteWon';
+    return jointVoteResult(this.#effectiveVoters, acks) === 'VoteWon';
   }
 }

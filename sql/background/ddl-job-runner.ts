@@ -9,7 +9,7 @@ import type { Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
-import { takeBack } from '../execution/ddl/online-job.ts';
+import { rollBackJob } from '../execution/ddl/online-job.ts';
 import { runWithValues } from '../protocol/mysql/bound-query.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
@@ -33,7 +33,7 @@ export class DdlJobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
   readonly #spatial: SpatialBackfill;
-  readonly #rounds: PeriodicTask;
+  readonly #pollTask: PeriodicTask;
   #session: ClientSession | undefined;
   #hasSeenJobs = false;
 
@@ -41,7 +41,7 @@ export class DdlJobRunner {
     this.#spatial = new SpatialBackfill(env.clock, catalog, sessions, onBackfillFailure);
     this.#catalog = catalog;
     this.#sessions = sessions;
-    this.#rounds = notifiedTask({
+    this.#pollTask = notifiedTask({
       timers: env.timers,
       notices: catalog.storage.notices,
       topics: ['schema', 'gateways'],
@@ -53,15 +53,15 @@ export class DdlJobRunner {
   }
 
   start(): void {
-    this.#rounds.startNow();
+    this.#pollTask.startNow();
   }
 
   /** Stops the runner. A running job keeps its progress, so that another server or the next start can resume it. */
   async close(): Promise<void> {
-    this.#rounds.close();
+    this.#pollTask.close();
     this.#catalog.isClosing = true;
     this.#session?.kill('query');
-    await this.#rounds.untilIdle();
+    await this.#pollTask.untilIdle();
     await this.#spatial.close();
   }
 
@@ -69,12 +69,12 @@ export class DdlJobRunner {
     const jobs = await runningJobsOf(this.#catalog.storage);
     this.#hasSeenJobs = jobs.length > 0;
     for (const job of jobs) {
-      if (this.#rounds.isClosed) return;
+      if (this.#pollTask.isClosed) return;
       if (job.owner === this.#catalog.gatewayId && !this.#catalog.abandoned.has(job.id)) continue;
       const own = await this.#takeOver(job);
       if (own !== undefined) await this.#finish(own);
     }
-    if (!this.#rounds.isClosed) await this.#spatial.poll();
+    if (!this.#pollTask.isClosed) await this.#spatial.poll();
   }
 
   /** Returns undefined if another server holds the job, or has taken it since it was `found`. */
@@ -107,7 +107,7 @@ export class DdlJobRunner {
     }
     const note = new JobRecorder(job);
     note.adopt(job);
-    await takeBack(this.#catalog, note, failure).catch((error: unknown) => {
+    await rollBackJob(this.#catalog, note, failure).catch((error: unknown) => {
       if (!(error instanceof JobLost)) throw error;
     });
   }

@@ -38,7 +38,7 @@ export class EventScheduler {
   readonly #server: Pick<ServerContext, 'globals' | 'systemTimeZone'>;
   readonly #sessions: SqlSessionFactory;
   readonly #onFailure: EventFailureListener | undefined;
-  readonly #rounds: PeriodicTask;
+  readonly #pollTask: PeriodicTask;
   /** The time at which this scheduler started. Recurring events that were due earlier are not caught up. */
   readonly #openedSeconds: number;
   readonly #running = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
@@ -56,7 +56,7 @@ export class EventScheduler {
     this.#server = server;
     this.#sessions = sessions;
     this.#openedSeconds = Math.floor(env.clock.nowMs() / 1000);
-    this.#rounds = new PeriodicTask({
+    this.#pollTask = new PeriodicTask({
       timers: env.timers,
       intervalMs: POLL_MS,
       round: () => this.#runDue(this.#events()),
@@ -64,12 +64,12 @@ export class EventScheduler {
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#pollTask.start();
   }
 
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#pollTask.close();
+    await this.#pollTask.untilIdle();
     const running = [...this.#running.values()];
     for (const { session } of running) session.kill('query');
     await Promise.all(running.map(({ done }) => done));
@@ -91,7 +91,7 @@ export class EventScheduler {
       const due = dueAt(event, undefined, now, zone);
       // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
       const isMissed = event.every !== undefined && (due ?? 0) < this.#openedSeconds - POLL_MS / 1000;
-      const claim = due === undefined ? 'passed' : await this.#claim(id, due, { isMissed });
+      const claim = due === undefined ? 'passed' : await this.#acquireLease(id, due, { isMissed });
       if (claim === 'later') continue;
       if (claim !== 'passed') this.#begin(info, claim);
       if (isOver(event, now)) await this.#retire(info);
@@ -102,7 +102,7 @@ export class EventScheduler {
    * Returns the lease if this server is to run the occurrence, 'passed' if it has been claimed or is skipped, and 'later' if
    * another server is still running the event or the cluster is unreachable.
    */
-  async #claim(
+  async #acquireLease(
     id: number,
     due: number,
     { isMissed }: { readonly isMissed: boolean },

@@ -52,7 +52,7 @@ export async function whyTtlIsPaused(server: ServerContext): Promise<string | un
 }
 
 /** What this gateway remembers about a table, so that it reads the table's status only when a job may be due. */
-interface Tracked {
+interface TrackedTable {
   readonly table: ExpiringTable;
   nextCheckMs: number;
   failures: number;
@@ -60,7 +60,7 @@ interface Tracked {
   failedBatch?: { readonly jobId: string; readonly end: string };
 }
 
-function isInFailedBatch({ failedBatch }: Tracked, job: TtlJob): boolean {
+function isInFailedBatch({ failedBatch }: TrackedTable, job: TtlJob): boolean {
   return failedBatch?.jobId === job.id && job.position < failedBatch.end;
 }
 
@@ -71,11 +71,11 @@ export class TtlScheduler {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
   readonly #logger: Logger | undefined;
-  readonly #rounds: PeriodicTask;
+  readonly #pollTask: PeriodicTask;
   /** The schema that `#tracked` was built from. */
   #schema: CatalogSnapshot | undefined;
   /** The tables with an enabled TTL, by identity. */
-  #tracked = new Map<number, Tracked>();
+  #tracked = new Map<number, TrackedTable>();
   /** True if a table has left `#tracked`, so that its status record may be obsolete. */
   #hasLostTables = false;
   #round: Promise<void> | undefined;
@@ -87,7 +87,7 @@ export class TtlScheduler {
     this.#catalog = catalog;
     this.#sessions = sessions;
     this.#logger = logger;
-    this.#rounds = new PeriodicTask({
+    this.#pollTask = new PeriodicTask({
       timers: server.env.timers,
       intervalMs: POLL_MS,
       round: () => this.poll(),
@@ -96,12 +96,12 @@ export class TtlScheduler {
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#pollTask.start();
   }
 
   /** Stops the scheduler. A running job keeps its progress, so that another gateway or the next start resumes it. */
   async close(): Promise<void> {
-    this.#rounds.close();
+    this.#pollTask.close();
     this.#session?.kill('query');
     await this.#round?.catch(reportIfBug);
   }
@@ -121,7 +121,7 @@ export class TtlScheduler {
     return this.#server.env.clock.nowMs();
   }
 
-  #dueTables(): readonly Tracked[] {
+  #dueTables(): readonly TrackedTable[] {
     this.#followSchema();
     if (this.#tracked.size === 0 || pausingVariable(this.#server) !== undefined) return [];
     const nowMs = this.#nowMs;
@@ -161,7 +161,7 @@ export class TtlScheduler {
     );
   }
 
-  async #runRound(due: readonly Tracked[]): Promise<void> {
+  async #runRound(due: readonly TrackedTable[]): Promise<void> {
     if (this.#hasLostTables) await this.#forgetLostTables();
     if (due.length === 0) return;
     // A gateway of an earlier version would ignore REMOVE TTL.
@@ -174,11 +174,11 @@ export class TtlScheduler {
       const session = openInternalSession(this.#sessions);
       this.#session = session;
       try {
-        await this.#serve(tracked, new TtlWorker(this.#catalog, session, tracked.table));
+        await this.#processTable(tracked, new TtlWorker(this.#catalog, session, tracked.table));
       } catch (err) {
         tracked.nextCheckMs = this.#nowMs + RETRY_MS;
         const table = `${tracked.table.database}.${tracked.table.info.name}`;
-        if (!this.#rounds.isClosed) this.#logger?.warn({ table, err }, 'a row expiry job failed; it will be resumed');
+        if (!this.#pollTask.isClosed) this.#logger?.warn({ table, err }, 'a row expiry job failed; it will be resumed');
       } finally {
         this.#session = undefined;
         await session.close();
@@ -187,7 +187,7 @@ export class TtlScheduler {
   }
 
   #mustStop(): boolean {
-    return this.#rounds.isClosed || pausingVariable(this.#server) !== undefined;
+    return this.#pollTask.isClosed || pausingVariable(this.#server) !== undefined;
   }
 
   /** Cancels the jobs of tables that no longer expire, and deletes the status of those without a TTL. */
@@ -205,8 +205,8 @@ export class TtlScheduler {
     this.#hasLostTables = false;
   }
 
-  async #serve(tracked: Tracked, worker: TtlWorker): Promise<void> {
-    const claimed = worker.isCurrent ? await this.#claim(tracked, worker) : undefined;
+  async #processTable(tracked: TrackedTable, worker: TtlWorker): Promise<void> {
+    const claimed = worker.isCurrent ? await this.#acquireJob(tracked, worker) : undefined;
     if (claimed === undefined) return;
     const job = await this.#runSlice(tracked, worker, claimed);
     await inTransaction(this.#catalog.storage, async (transaction) => {
@@ -214,14 +214,14 @@ export class TtlScheduler {
       if (status.current?.id === job.id && isSameLease(status.current, job))
         await putTtlJob(transaction, status, { ...job, updateMs: this.#nowMs });
     });
-    if (job.status === 'running' && tracked.failures === 0) this.#rounds.wake();
+    if (job.status === 'running' && tracked.failures === 0) this.#pollTask.wake();
     if (job.status === 'running' || job.errorRows === 0) return;
     const fields = { table: `${job.database}.${job.table}`, rows: job.errorRows, errno: job.errno };
     this.#logger?.warn(fields, 'failed to delete expired rows; the next row expiry job tries again');
   }
 
   /** Returns the table's job if it is this gateway's to run. Otherwise it notes when to look again. */
-  #claim(tracked: Tracked, worker: TtlWorker): Promise<TtlJob | undefined> {
+  #acquireJob(tracked: TrackedTable, worker: TtlWorker): Promise<TtlJob | undefined> {
     const { table } = tracked;
     const { storage, leases } = this.#catalog;
     return inTransaction(storage, async (transaction) => {
@@ -269,7 +269,7 @@ export class TtlScheduler {
   }
 
   /** Returns the job with its new progress. */
-  async #runSlice(tracked: Tracked, worker: TtlWorker, claimed: TtlJob): Promise<TtlJob> {
+  async #runSlice(tracked: TrackedTable, worker: TtlWorker, claimed: TtlJob): Promise<TtlJob> {
     if (!isJobOf(claimed, tracked.table)) return { ...claimed, status: 'cancelled' };
     const { env, globals } = this.#server;
     const task = new Task(env, { priority: 'low' });
@@ -282,7 +282,7 @@ export class TtlScheduler {
       const batches = await worker.scan(job, scanRows, isByRow ? 1 : globals.number('tidb_ttl_delete_batch_size'));
       if (batches.length === 0) return { ...job, status: 'finished' };
       for (const batch of batches) {
-        if (batch.expired.length > 0) await this.#keepRate();
+        if (batch.expired.length > 0) await this.#throttleDeletes();
         const next =
           this.#mustStop() || !worker.isCurrent ? undefined : await this.#process(tracked, worker, job, batch);
         if (next === undefined) return job;
@@ -295,7 +295,7 @@ export class TtlScheduler {
   }
 
   /** Returns the job after the batch, or undefined if the batch has to be tried again. */
-  async #process(tracked: Tracked, worker: TtlWorker, job: TtlJob, batch: RowBatch): Promise<TtlJob | undefined> {
+  async #process(tracked: TrackedTable, worker: TtlWorker, job: TtlJob, batch: RowBatch): Promise<TtlJob | undefined> {
     const passed: TtlJob = {
       ...job,
       position: batch.end,
@@ -324,7 +324,7 @@ export class TtlScheduler {
   }
 
   /** Waits until tidb_ttl_delete_rate_limit admits another DELETE. */
-  async #keepRate(): Promise<void> {
+  async #throttleDeletes(): Promise<void> {
     const { env, globals } = this.#server;
     const perSecond = globals.number('tidb_ttl_delete_rate_limit');
     if (perSecond === 0) return;

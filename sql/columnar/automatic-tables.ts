@@ -5,13 +5,13 @@
  */
 
 import {
+  AUTO_REPLICA_MIN_SCANS,
+  AUTO_REPLICA_RETRY_MS,
   HALF_LIFE_MS,
   IDLE_MS,
-  LEAST_COLUMN_BYTES,
-  MANY_ROWS,
-  MAX_WATCHED,
-  REFUSED_MS,
-  WORTH_READS,
+  MAX_TRACKED_TABLES,
+  MIN_COLUMN_BYTES,
+  MIN_COLUMNAR_ROWS,
 } from './limits.ts';
 import type { ReplicaSize } from './replica-frames.ts';
 
@@ -20,7 +20,7 @@ export interface Budget {
   readonly diskBytes: number;
 }
 
-interface Watched {
+interface TableUsage {
   /** The number of rows that queries have read, with exponential decay (`HALF_LIFE_MS`). */
   read: number;
   atMs: number;
@@ -38,62 +38,62 @@ export interface LargeRead {
 
 export class AutomaticTables {
   readonly #budget: Budget;
-  readonly #watched = new Map<number, Watched>();
+  readonly #usageByTable = new Map<number, TableUsage>();
 
   constructor(budget: Budget) {
     this.#budget = budget;
   }
 
   has(table: number): boolean {
-    return this.#watched.get(table)?.hasReplica === true;
+    return this.#usageByTable.get(table)?.hasReplica === true;
   }
 
-  #those(haveReplica: boolean): (readonly [number, Watched])[] {
-    return [...this.#watched].filter(([, { hasReplica }]) => hasReplica === haveReplica);
+  #tablesByReplicaState(haveReplica: boolean): (readonly [number, TableUsage])[] {
+    return [...this.#usageByTable].filter(([, { hasReplica }]) => hasReplica === haveReplica);
   }
 
   /** Returns the tables that have an automatic replica. */
   copied(): ReadonlySet<number> {
-    return new Set(this.#those(true).map(([table]) => table));
+    return new Set(this.#tablesByReplicaState(true).map(([table]) => table));
   }
 
   /** Returns the reason why the table has a replica or not, or undefined if the table is not tracked. */
   reasonOf(table: number): string | undefined {
-    return this.#watched.get(table)?.reason;
+    return this.#usageByTable.get(table)?.reason;
   }
 
   /** Records a query that used columnar replicas or would have used them. */
   note({ tables, rows }: LargeRead, nowMs: number): void {
     for (const table of tables) {
       const watched = this.#watch(table, nowMs);
-      watched.read = readNow(watched, nowMs) + rows;
+      watched.read = decayedReads(watched, nowMs) + rows;
       watched.atMs = nowMs;
     }
   }
 
-  #watch(table: number, nowMs: number): Watched {
-    const known = this.#watched.get(table);
+  #watch(table: number, nowMs: number): TableUsage {
+    const known = this.#usageByTable.get(table);
     if (known !== undefined) return known;
-    if (this.#watched.size >= MAX_WATCHED) this.#forgetLeast(nowMs);
+    if (this.#usageByTable.size >= MAX_TRACKED_TABLES) this.#evictLeastRead(nowMs);
     const watched = { read: 0, atMs: nowMs, hasReplica: false, refusedUntilMs: nowMs, reason: 'is read too seldom' };
-    this.#watched.set(table, watched);
+    this.#usageByTable.set(table, watched);
     return watched;
   }
 
-  #forgetLeast(nowMs: number): void {
-    const least = leastRead(this.#those(false), nowMs);
-    if (least !== undefined) this.#watched.delete(least);
+  #evictLeastRead(nowMs: number): void {
+    const least = leastRead(this.#tablesByReplicaState(false), nowMs);
+    if (least !== undefined) this.#usageByTable.delete(least);
   }
 
   /**
    * Decides whether the table gets a replica now. It does once queries have read several times as many rows as it has.
    */
   begin(table: number, { rows, columns }: { readonly rows: number; readonly columns: number }, nowMs: number): boolean {
-    const watched = this.#watched.get(table);
+    const watched = this.#usageByTable.get(table);
     if (watched === undefined || watched.hasReplica || nowMs < watched.refusedUntilMs) return false;
-    const read = readNow(watched, nowMs);
-    if (read < WORTH_READS * Math.max(rows, MANY_ROWS)) return false;
-    if (rows * columns * LEAST_COLUMN_BYTES > this.#budget.diskBytes) {
+    const read = decayedReads(watched, nowMs);
+    if (read < AUTO_REPLICA_MIN_SCANS * Math.max(rows, MIN_COLUMNAR_ROWS)) return false;
+    if (rows * columns * MIN_COLUMN_BYTES > this.#budget.diskBytes) {
       this.end(table, `would take more than ${megabytes(this.#budget.diskBytes)} MB of disk`, nowMs);
       return false;
     }
@@ -111,26 +111,26 @@ export class AutomaticTables {
 
   /** Drops the table's replica, and refuses a new one for a while. */
   end(table: number, reason: string, nowMs: number): void {
-    const watched = this.#watched.get(table);
+    const watched = this.#usageByTable.get(table);
     if (watched === undefined) return;
     watched.hasReplica = false;
-    watched.refusedUntilMs = nowMs + REFUSED_MS;
+    watched.refusedUntilMs = nowMs + AUTO_REPLICA_RETRY_MS;
     watched.reason = reason;
   }
 
   /** Forgets tables that were dropped. */
   keepOnly(exists: (table: number) => boolean): void {
-    for (const table of this.#watched.keys()) if (!exists(table)) this.#watched.delete(table);
+    for (const table of this.#usageByTable.keys()) if (!exists(table)) this.#usageByTable.delete(table);
   }
 
   /** Drops idle replicas, and then the least read ones until the total size is within the budget. */
   trim(sizes: ReadonlyMap<number, ReplicaSize>, nowMs: number): void {
-    for (const [table, { hasReplica, atMs }] of this.#watched) {
+    for (const [table, { hasReplica, atMs }] of this.#usageByTable) {
       if (hasReplica && nowMs - atMs > IDLE_MS) this.end(table, 'has not been read for long', nowMs);
     }
     for (;;) {
-      const kept = this.#those(true);
-      const full = this.#fullOf(kept.map(([table]) => sizes.get(table)));
+      const kept = this.#tablesByReplicaState(true);
+      const full = this.#exceededBudget(kept.map(([table]) => sizes.get(table)));
       const least = full === undefined ? undefined : leastRead(kept, nowMs);
       if (least === undefined) return;
       this.end(least, `all copies together would take more than ${full}`, nowMs);
@@ -139,11 +139,11 @@ export class AutomaticTables {
 
   /** Drops the least read automatic replica, to free memory for an explicitly requested one. */
   evictLeastRead(nowMs: number): void {
-    const least = leastRead(this.#those(true), nowMs);
+    const least = leastRead(this.#tablesByReplicaState(true), nowMs);
     if (least !== undefined) this.end(least, 'gave way to a copy that was asked for', nowMs);
   }
 
-  #fullOf(sizes: readonly (ReplicaSize | undefined)[]): string | undefined {
+  #exceededBudget(sizes: readonly (ReplicaSize | undefined)[]): string | undefined {
     const { memoryBytes, diskBytes } = this.#budget;
     const memory = sizes.reduce((sum, size) => sum + (size?.memoryBytes ?? 0), 0);
     if (memory > memoryBytes) return `${megabytes(memoryBytes)} MB of memory`;
@@ -152,15 +152,15 @@ export class AutomaticTables {
   }
 }
 
-function readNow({ read, atMs }: Watched, nowMs: number): number {
+function decayedReads({ read, atMs }: TableUsage, nowMs: number): number {
   return read * 0.5 ** ((nowMs - atMs) / HALF_LIFE_MS);
 }
 
-function leastRead(tables: readonly (readonly [number, Watched])[], nowMs: number): number | undefined {
+function leastRead(tables: readonly (readonly [number, TableUsage])[], nowMs: number): number | undefined {
   let least: number | undefined;
   let fewest = Number.POSITIVE_INFINITY;
   for (const [table, watched] of tables) {
-    const read = readNow(watched, nowMs);
+    const read = decayedReads(watched, nowMs);
     if (read >= fewest) continue;
     least = table;
     fewest = read;

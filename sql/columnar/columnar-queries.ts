@@ -17,14 +17,14 @@ import type { RunningSession, StatementRun } from '../session/state/statement-ru
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
 import type { ColumnarRouter } from './columnar-router.ts';
 import { repeatsParts, rowsOf } from './engine-choice.ts';
-import { MANY_ROWS, MAX_LAG_WAIT_MS } from './limits.ts';
+import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS } from './limits.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 
 export class ColumnarQueries implements PlanOffload {
   readonly #columns: ColumnarRouter;
   /** Handles the plans that do not use columnar replicas. */
-  readonly #others: PlanOffload | undefined;
+  readonly #rowOffload: PlanOffload | undefined;
   readonly #tableRows: TableRows;
   /** The estimated number of rows that each plan reads. It is computed only if automatic replicas are enabled. */
   readonly #rowsRead = new WeakMap<SelectPlan, number>();
@@ -33,14 +33,14 @@ export class ColumnarQueries implements PlanOffload {
 
   constructor(columns: ColumnarRouter, others: PlanOffload | undefined, tableRows: TableRows) {
     this.#columns = columns;
-    this.#others = others;
+    this.#rowOffload = others;
     this.#tableRows = tableRows;
   }
 
   execute(plan: ExecutablePlan, run: StatementRun, session: RunningSession, writer: ResultWriter): Outcome {
-    if (this.#columns.isWatching && plan instanceof SelectPlan) this.#note(plan);
+    if (this.#columns.isWatching && plan instanceof SelectPlan) this.#recordRowReads(plan);
     if (!(plan instanceof SelectPlan) || plan.columnarTables.length === 0) {
-      return this.#others?.execute(plan, run, session, writer);
+      return this.#rowOffload?.execute(plan, run, session, writer);
     }
     const execution = { plan, run, session, writer };
     return chain(run.transaction.consistentReader(), (reader) => {
@@ -75,19 +75,19 @@ export class ColumnarQueries implements PlanOffload {
   }
 
   /** Reports a large read to the policy for automatic replicas. */
-  #note(plan: SelectPlan): void {
+  #recordRowReads(plan: SelectPlan): void {
     if (plan.readTables === undefined) return;
     let rows = this.#rowsRead.get(plan);
     if (rows === undefined) {
       rows = rowsOf(plan.physical, this.#tableRows);
       this.#rowsRead.set(plan, rows);
     }
-    if (rows >= MANY_ROWS) this.#columns.note(plan.readTables, rows);
+    if (rows >= MIN_COLUMNAR_ROWS) this.#columns.note(plan.readTables, rows);
   }
 
   #rows({ plan, run, session, writer }: Execution, reason: ColumnsUnavailable): ValueOrPromise<StatementOutcome> {
     if (!readsRows(run)) throw sqlErrors.noColumnarAccess(reason.message);
-    return this.#others?.execute(plan, run, session, writer) ?? plan.execute(run);
+    return this.#rowOffload?.execute(plan, run, session, writer) ?? plan.execute(run);
   }
 }
 

@@ -25,7 +25,15 @@ import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
-import { FIRST_RETRY_MS, LINGER_MS, MAX_RETRY_MS, POLL_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
+import {
+  BACKOFF_RESET_MS,
+  FIRST_RETRY_MS,
+  MAX_RETRY_MS,
+  POLL_MS,
+  STOPPING_MS,
+  TRIM_MS,
+  WORKER_IDLE_EXIT_MS,
+} from './limits.ts';
 import type { NodeTable } from './nodes/node-status.ts';
 import { type KeepsFiles, ReplicaFeeder } from './replica-feeder.ts';
 import { decodeReplicaAck, IN_MEMORY, type ReplicaAck, tableOfFiles } from './replica-frames.ts';
@@ -87,7 +95,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #releaseHistory: (() => void) | undefined;
   #host: HelperHost | undefined;
   /** The timer that stops the process once it has no replicas. */
-  #lingering: TimerHandle | undefined;
+  #idleExitTimer: TimerHandle | undefined;
   #lastNumber = 0;
   #processes = 0;
   #isClosed = false;
@@ -104,17 +112,17 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#trims = new PeriodicTask({ timers: env.timers, intervalMs: TRIM_MS, round: () => this.#trim() });
     if (this.#automatic !== undefined) this.#trims.start();
     this.#releaseHistory = storage.garbage?.holdAt(() => this.reachedTs);
-    catalog.onChange = () => this.#follow();
-    this.#follow();
+    catalog.onChange = () => this.#reconcileReplicas();
+    this.#reconcileReplicas();
     void this.#removeOldFiles();
   }
 
   /** Returns the tables that should have a replica, by id. */
-  #wanted(): Map<number, TableInfo> {
+  #tablesToReplicate(): Map<number, TableInfo> {
     const wanted = new Map<number, TableInfo>();
     if (this.#isSuspended) return wanted;
     for (const { tables } of this.#catalog.snapshot().databases.values()) {
-      for (const table of tables.values()) if (this.#isWanted(table)) wanted.set(table.id, table);
+      for (const table of tables.values()) if (this.#needsReplica(table)) wanted.set(table.id, table);
     }
     return wanted;
   }
@@ -128,10 +136,10 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** EXCHANGE PARTITION passes a physical table to another table, which may have a replica too. */
   readonly #keepsFiles = (id: number): boolean => {
     const table = this.#ownerOf(id);
-    return table !== undefined && !this.#isSuspended && this.#isWanted(table);
+    return table !== undefined && !this.#isSuspended && this.#needsReplica(table);
   };
 
-  #isWanted(table: TableInfo): boolean {
+  #needsReplica(table: TableInfo): boolean {
     return columnarReplicasOf(table) > 0 || this.isAutomatic(table.id);
   }
 
@@ -156,9 +164,9 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   /** Creates and drops replicas to match the schema. */
-  #follow(): void {
+  #reconcileReplicas(): void {
     if (this.#isClosed) return;
-    const wanted = this.#wanted();
+    const wanted = this.#tablesToReplicate();
     for (const [id, replica] of this.#replicas) {
       const table = wanted.get(id);
       if (table !== undefined) replica.define(table, this.#keepsFiles);
@@ -171,20 +179,21 @@ export class ColumnarReplicas implements ColumnarStatus {
     }
     this.#automatic?.keepOnly((id) => this.#catalog.snapshot().tableById(id)?.id === id);
     for (const table of wanted.values()) {
-      if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#make(table, 0);
+      if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#createReplica(table, 0);
     }
     if (wanted.size > 0) this.#keepProcess();
-    else if (this.#host !== undefined) this.#lingering ??= this.#env.timers.after(LINGER_MS, () => this.#endProcess());
+    else if (this.#host !== undefined)
+      this.#idleExitTimer ??= this.#env.timers.after(WORKER_IDLE_EXIT_MS, () => this.#endProcess());
   }
 
   /** Suspends the local replicas while columnar nodes hold the replicas, or resumes them. */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
-    this.#follow();
+    this.#reconcileReplicas();
   }
 
-  #make(table: TableInfo, failures: number): void {
-    const host = this.#running();
+  #createReplica(table: TableInfo, failures: number): void {
+    const host = this.#ensureWorker();
     const replica = new ReplicaFeeder(table, {
       env: this.#env,
       storage: this.#storage,
@@ -204,7 +213,7 @@ export class ColumnarReplicas implements ColumnarStatus {
         };
       },
       changed: () => this.epoch++,
-      failed: (reason, readyMs) => this.#failed(replica.table, reason, readyMs > STEADY_MS ? 0 : failures),
+      failed: (reason, readyMs) => this.#failed(replica.table, reason, readyMs > BACKOFF_RESET_MS ? 0 : failures),
     });
     this.#replicas.set(table.id, replica);
     void replica.start();
@@ -218,7 +227,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const timer = this.#env.timers.after(delayMs, () => {
       this.#failures.delete(table.id);
       const now = this.#catalog.snapshot().tableById(table.id);
-      if (now !== undefined && this.#isWanted(now)) this.#make(now, failures + 1);
+      if (now !== undefined && this.#needsReplica(now)) this.#createReplica(now, failures + 1);
     });
     // The failure is recorded first, because a change recreates every wanted replica that is not waiting for a retry.
     this.#failures.set(table.id, { count: failures + 1, timer });
@@ -287,12 +296,12 @@ export class ColumnarReplicas implements ColumnarStatus {
       const name = this.#catalog.snapshot().tableById(id)?.name;
       if (name !== undefined) this.#settings.onAutomatic?.(name, after.has(id), automatic.reasonOf(id) ?? '');
     }
-    this.#follow();
+    this.#reconcileReplicas();
   }
 
   // ---- the process ----------------------------------------------------------------------------------------------------
 
-  #running(): HelperHost {
+  #ensureWorker(): HelperHost {
     if (this.#host !== undefined) return this.#host;
     const { copiesMegabytes, temporaryDirectory, directory: kept, shard } = this.#settings;
     const moreArguments = [
@@ -321,8 +330,8 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   #keepProcess(): void {
-    this.#lingering?.cancel();
-    this.#lingering = undefined;
+    this.#idleExitTimer?.cancel();
+    this.#idleExitTimer = undefined;
   }
 
   #endProcess(): void {

@@ -36,7 +36,7 @@ export class ColumnarRouter implements ColumnarStatus {
     if (nodes !== undefined) nodes.onChange = () => replicas.suspend(nodes.hasNodes);
   }
 
-  #others(): ColumnarNodes | undefined {
+  #remoteNodes(): ColumnarNodes | undefined {
     return this.#nodes?.hasNodes === true ? this.#nodes : undefined;
   }
 
@@ -47,7 +47,7 @@ export class ColumnarRouter implements ColumnarStatus {
 
   /** Whether automatic replicas are enabled, so that callers should report reads with `note`. */
   get isWatching(): boolean {
-    return this.#others() === undefined && this.#replicas.isWatching;
+    return this.#remoteNodes() === undefined && this.#replicas.isWatching;
   }
 
   note(tables: readonly number[], rows: number): void {
@@ -55,20 +55,20 @@ export class ColumnarRouter implements ColumnarStatus {
   }
 
   isReady(tableId: number): boolean {
-    return (this.#others() ?? this.#replicas).isReady(tableId);
+    return (this.#remoteNodes() ?? this.#replicas).isReady(tableId);
   }
 
   route(): ColumnarRoute {
     const replicas = this.#replicas;
     return (
-      this.#others()?.route() ?? {
+      this.#remoteNodes()?.route() ?? {
         reach: async (tables, ts, waitLimit) => ({ host: await replicas.reach(tables, ts, waitLimit) }),
       }
     );
   }
 
   statusOf(table: TableInfo): ColumnarReplicaStatus {
-    const shards = this.#others()?.shardsOf(table.id);
+    const shards = this.#remoteNodes()?.shardsOf(table.id);
     if (shards === undefined) return this.#replicas.statusOf(table);
     const isAvailable = shards.every((shard) => shard?.isAvailable === true);
     const rows = Math.max(1, this.#tableRows(table.id));

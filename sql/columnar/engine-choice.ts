@@ -8,7 +8,7 @@ import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import { findsRecords, type PhysicalPlan, physicalChildren } from '../planning/plan/physical-plan.ts';
 import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
-import { MANY_ROWS } from './limits.ts';
+import { MIN_COLUMNAR_ROWS } from './limits.ts';
 
 export interface AvailableReplicas {
   isReady(tableId: number): boolean;
@@ -29,13 +29,13 @@ export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): P
   const plans = plansOf(plan);
   const tables = plans.flatMap(tablesOf).filter((table) => !isTemporaryTable(table));
   if (tables.length === 0 || tables.some(({ id }) => !copies.isReady(id)) || plans.some(isColumnar)) return plan;
-  return rowsOf(plan, choice.tableRows) < MANY_ROWS ? plan : choice.overColumns();
+  return rowsOf(plan, choice.tableRows) < MIN_COLUMNAR_ROWS ? plan : choice.overColumns();
 }
 
 /** Throws error 1815 if the plan reads the row store. */
 export function requireColumns(plan: PreparedPlan, copies: AvailableReplicas): void {
   const tables = plansOf(plan)
-    .flatMap(tablesOfRows)
+    .flatMap(rowStoreTables)
     .filter((table) => !isTemporaryTable(table));
   const missing = tables.find(({ id }) => !copies.isReady(id));
   if (missing !== undefined)
@@ -60,7 +60,7 @@ export function rowsOf(plan: PreparedPlan, tableRows: (tableId: number) => numbe
 }
 
 /** Returns whether any table of the query is declared to have a columnar replica. */
-export function wantsColumns(plan: PreparedPlan): boolean {
+export function declaresColumnar(plan: PreparedPlan): boolean {
   return plansOf(plan).some((each) => tablesOf(each).some((table) => columnarReplicasOf(table) > 0));
 }
 
@@ -73,10 +73,10 @@ function tablesOf(plan: PhysicalPlan): readonly TableInfo[] {
   return plan.kind === 'reader' ? [plan.scan.table] : physicalChildren(plan).flatMap(tablesOf);
 }
 
-function tablesOfRows(plan: PhysicalPlan): readonly TableInfo[] {
+function rowStoreTables(plan: PhysicalPlan): readonly TableInfo[] {
   if (plan.kind === 'scan' && plan.isColumnar === true) return [];
   const children = physicalChildren(plan);
-  return children.length === 0 ? tablesOf(plan) : children.flatMap(tablesOfRows);
+  return children.length === 0 ? tablesOf(plan) : children.flatMap(rowStoreTables);
 }
 
 /** Returns whether a hint has already made a scan columnar. */

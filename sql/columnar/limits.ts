@@ -1,7 +1,7 @@
 /** Limits and intervals for columnar replicas, on the server's side. */
 
 /** The number of rows and lookups above which it pays to use the replica process and wait for it to catch up. */
-export const MANY_ROWS = 50_000;
+export const MIN_COLUMNAR_ROWS = 50_000;
 
 /** The maximum bytes in flight to the replica process. Above it, backpressure pauses the load or the feed. */
 export const MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
@@ -16,7 +16,7 @@ export const POLL_MS = 50;
 export const FIRST_RETRY_MS = 200;
 export const MAX_RETRY_MS = 600_000;
 /** The backoff is reset for a replica that ran this long before it failed. */
-export const STEADY_MS = 60_000;
+export const BACKOFF_RESET_MS = 60_000;
 
 /**
  * The replica process is killed if a cancelled query keeps running this long. The limit is high because replicas are
@@ -28,7 +28,7 @@ export const STOPPING_MS = 60_000;
  * The process stays this long after its last replica is dropped, because dropped tables are often recreated and
  * starting a process is slow.
  */
-export const LINGER_MS = 5000;
+export const WORKER_IDLE_EXIT_MS = 5000;
 
 /**
  * How often the partitions without changes are sent the resolved timestamp if no query needs it, so that they are
@@ -58,16 +58,16 @@ export const SHARED_PART_MS = 10_000;
  * A table gets a replica once large queries have recently read this many times its row count, which costs more than
  * building the replica.
  */
-export const WORTH_READS = 5;
+export const AUTO_REPLICA_MIN_SCANS = 5;
 /** The half-life of a table's count of rows read. */
 export const HALF_LIFE_MS = 600_000;
 /** A replica that no large query has read for this long is dropped. */
 export const IDLE_MS = 86_400_000;
 /** After a table's replica is dropped, the table gets no new one for this long. */
-export const REFUSED_MS = 3_600_000;
+export const AUTO_REPLICA_RETRY_MS = 3_600_000;
 /** The maximum number of tables whose reads are tracked. The least read one is evicted. */
-export const MAX_WATCHED = 1000;
+export const MAX_TRACKED_TABLES = 1000;
 /** A low estimate of one value's compressed size, used to estimate a replica's size. */
-export const LEAST_COLUMN_BYTES = 1;
+export const MIN_COLUMN_BYTES = 1;
 /** How often automatic replicas are checked for idleness and against the budget. */
 export const TRIM_MS = 10_000;

@@ -7,7 +7,7 @@ import { NO_TS, type TableId, type Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import { pack } from '../offload/packing.ts';
 import { MAX_IN_FLIGHT_BYTES } from './limits.ts';
-import { orderBytes, type ReplicaAck, type ReplicaCommand, type ReplicaSize, tsBytes } from './replica-frames.ts';
+import { encodeCommand, type ReplicaAck, type ReplicaCommand, type ReplicaSize, tsBytes } from './replica-frames.ts';
 
 /** Carries the commands for one replica number, in order with those of all other channels. */
 export interface ReplicaChannel {
@@ -92,7 +92,7 @@ export class PhysicalReplica {
   }
 
   send(command: ReplicaCommand, ...parts: readonly Uint8Array[]): void {
-    if (!this.isEnded) this.#channel.send(orderBytes(command), ...parts);
+    if (!this.isEnded) this.#channel.send(encodeCommand(command), ...parts);
   }
 
   #definition(table: TableInfo): TableInfo {

@@ -11,7 +11,7 @@ import { type Env, type TableId, type TemporaryFiles, type Ts, yieldNow } from '
 import { recordRange, storedIds, type TableInfo } from '../../engine/index.ts';
 import { type ChangeFeed, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
 import { countOf, encodePairs, encodeRows } from '../offload/pairs.ts';
-import { LOAD_PAIRS, MANY_ROWS } from './limits.ts';
+import { LOAD_PAIRS, MIN_COLUMNAR_ROWS } from './limits.ts';
 import { PhysicalReplica, type ReplicaChannel, ReplicaGroup } from './physical-replica.ts';
 import { encodeResolveAll, type ReplicaAck, type ReplicaSize } from './replica-frames.ts';
 import { oldestOf, ReplicaSubscription } from './replica-subscription.ts';
@@ -74,7 +74,7 @@ export class ReplicaFeeder {
   /** The replica has caught up and is following new commits. Queries wait for new partitions that have few rows. */
   get isReady(): boolean {
     if (this.#isEnded || this.#readySinceMs === undefined) return false;
-    for (const { rows } of this.#loads) if (rows > MANY_ROWS) return false;
+    for (const { rows } of this.#loads) if (rows > MIN_COLUMNAR_ROWS) return false;
     return true;
   }
 
@@ -95,7 +95,7 @@ export class ReplicaFeeder {
       .catch((error: unknown) => this.fail(error))
       .then(() => {
         this.#loads.delete(load);
-        if (load.rows > MANY_ROWS && !this.#isEnded) this.#options.changed?.();
+        if (load.rows > MIN_COLUMNAR_ROWS && !this.#isEnded) this.#options.changed?.();
       });
     return load.done;
   }

@@ -23,11 +23,11 @@ const COMMANDS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end
 
 export type ReplicaCommand = (typeof COMMANDS)[number];
 
-export function orderBytes(order: ReplicaCommand): Uint8Array {
+export function encodeCommand(order: ReplicaCommand): Uint8Array {
   return Uint8Array.of(COMMANDS.indexOf(order));
 }
 
-export function readOrder(body: Buffer): { readonly order: ReplicaCommand; readonly rest: Buffer } {
+export function decodeCommand(body: Buffer): { readonly order: ReplicaCommand; readonly rest: Buffer } {
   const order = COMMANDS[body[0] ?? -1];
   if (order === undefined) throw new Error('unknown columnar replica command');
   return { order, rest: body.subarray(1) };
@@ -42,7 +42,7 @@ export function tsBytes(ts: Ts): Buffer {
 export function encodeResolveAll(ts: Ts, numbers: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(4 * numbers.length);
   for (const [at, number] of numbers.entries()) bytes.writeUInt32LE(number, 4 * at);
-  return Buffer.concat([orderBytes('resolve-all'), tsBytes(ts), bytes]);
+  return Buffer.concat([encodeCommand('resolve-all'), tsBytes(ts), bytes]);
 }
 
 /** Passes a `resolve-all` command to `receive` as single commands. The acknowledgement has the first failure. */
@@ -50,8 +50,8 @@ export function resolveAll(
   body: Buffer,
   receive: (replica: number, body: Buffer) => ValueOrPromise<Buffer>,
 ): ValueOrPromise<Buffer> {
-  const { rest } = readOrder(body);
-  const resolve = Buffer.concat([orderBytes('resolve'), rest.subarray(0, 8)]);
+  const { rest } = decodeCommand(body);
+  const resolve = Buffer.concat([encodeCommand('resolve'), rest.subarray(0, 8)]);
   const acks: ValueOrPromise<Buffer>[] = [];
   for (let at = 8; at < rest.length; at += 4) acks.push(receive(rest.readUInt32LE(at), resolve));
   const combine = (all: readonly Buffer[]): Buffer => {

@@ -48,7 +48,7 @@ export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptio
   if (rest === undefined) return okOutcome({});
   const { statement: context } = run.definition;
   const [told, source] = recorded(rest, statement, run);
-  const job = jobRecorderOf(told, source, run.catalog.gatewayId, usesOwnTables(statement, run));
+  const job = jobRecorderOf(told, source, run.catalog.gatewayId, usesTemporaryTables(statement, run));
   const outcome = await withDdlLocks(rest, run.catalog, context, (withoutWriters) => {
     const current = { ...clusterContext(run), job, withoutWriters };
     return executeDdl(rest, current, (table, columns, select) =>
@@ -116,7 +116,7 @@ function recorded(
 }
 
 /** Returns whether a new table is created from one of the session's temporary tables. */
-function usesOwnTables(node: SchemaChange, { temporary, definition }: DdlDispatchOptions): boolean {
+function usesTemporaryTables(node: SchemaChange, { temporary, definition }: DdlDispatchOptions): boolean {
   if (temporary === undefined) return false;
   const isOwn = ({ schema, name }: TableName): boolean =>
     temporary.has(schema?.name ?? definition.statement.currentDatabase() ?? '', name.name);

@@ -98,7 +98,7 @@ export async function fillHiddenTable(
   await preSplit(catalog, context, table);
   // Scanning the new range lets the store learn that it is empty.
   await isEmpty(catalog, table);
-  const later = table.indexes.filter(mayComeLater);
+  const later = table.indexes.filter(canDeferIndex);
   const indexes = table.indexes.filter((index) => !later.includes(index));
   await fillAndSettle(new NewTable(load, database, { ...table, indexes }), fill);
   await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
@@ -108,7 +108,7 @@ export async function fillHiddenTable(
  * Returns whether the index can be built after the load. Inserting its entries in file order would cause random writes
  * and repeated compaction. Unique indexes are needed from the start, because they decide which rows are accepted.
  */
-function mayComeLater(index: IndexInfo): boolean {
+function canDeferIndex(index: IndexInfo): boolean {
   return !index.unique && hasEntryPerRow(index);
 }
 
@@ -198,7 +198,7 @@ class NewTable {
     const { catalog, context } = this.#load;
     context.evaluation.checkInterrupted();
     const { replace } = this.#bound;
-    await this.#leaveAtMost(replace ? 0 : MAX_COMMITTING);
+    await this.#limitPendingCommits(replace ? 0 : MAX_COMMITTING);
     // Collect the committing transactions before taking the timestamp, so that none is missed by both.
     const behind = [...this.#committing.keys()];
     const ts = await catalog.storage.currentTs();
@@ -231,13 +231,13 @@ class NewTable {
   }
 
   /** Waits until at most `count` commits are in flight, oldest first. Throws if one has failed. */
-  async #leaveAtMost(count: number): Promise<void> {
+  async #limitPendingCommits(count: number): Promise<void> {
     while (this.#committing.size > count) await this.#committing.values().next().value;
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
   /** Waits until every batch has committed or failed. */
   async settle(): Promise<void> {
-    await this.#leaveAtMost(0);
+    await this.#limitPendingCommits(0);
   }
 }

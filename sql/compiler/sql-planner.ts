@@ -21,9 +21,9 @@ import {
   type Statement,
 } from '../../parser/index.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
-import { chooseEngine, requireColumns, rowsOf, wantsColumns } from '../columnar/engine-choice.ts';
-import { MANY_ROWS } from '../columnar/limits.ts';
-import { showCreateView, showPlacedDatabase, showPlacedTable } from '../execution/ddl/show-create.ts';
+import { chooseEngine, declaresColumnar, requireColumns, rowsOf } from '../columnar/engine-choice.ts';
+import { MIN_COLUMNAR_ROWS } from '../columnar/limits.ts';
+import { showCreateView, showDatabaseWithPolicy, showTableWithPolicy } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { explainedText } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
@@ -104,7 +104,7 @@ export class SqlPlanner implements StatementPlanner {
   /** The temporary tables of the one session that uses this planner. */
   readonly #temporary: TemporaryTables | undefined;
   /** An earlier schema that stands for the latest one. */
-  #fixed: CatalogSnapshot | undefined;
+  #pinnedSchema: CatalogSnapshot | undefined;
 
   constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: ColumnarRouter, temporary?: TemporaryTables) {
     this.catalog = catalog;
@@ -119,12 +119,12 @@ export class SqlPlanner implements StatementPlanner {
 
   withSchema(schema: CatalogSnapshot): SqlPlanner {
     const planner = new SqlPlanner(this.catalog, this.statistics, this.#columnar, this.#temporary);
-    planner.#fixed = schema;
+    planner.#pinnedSchema = schema;
     return planner;
   }
 
   #stored(): CatalogSnapshot {
-    return this.#fixed ?? this.catalog.snapshot();
+    return this.#pinnedSchema ?? this.catalog.snapshot();
   }
 
   schema(): CatalogSnapshot {
@@ -143,7 +143,7 @@ export class SqlPlanner implements StatementPlanner {
     return this.#temporary !== undefined && isTemporaryTable(table) ? this.#temporary.catalog : this.catalog;
   }
 
-  #figures(table: TableInfo, values: StatementValues): TableEstimates {
+  #tableEstimates(table: TableInfo, values: StatementValues): TableEstimates {
     const home = this.#catalogOf(table);
     if (home !== this.catalog) return new DefaultEstimates(home.statistics.rows(table.id) ?? 0);
     const figures = this.statistics.figures(table, values);
@@ -174,9 +174,9 @@ export class SqlPlanner implements StatementPlanner {
     return {
       ...kept,
       catalog,
-      present: this.#fixed !== undefined || 'past' in request ? this.catalog.snapshot() : undefined,
+      present: this.#pinnedSchema !== undefined || 'past' in request ? this.catalog.snapshot() : undefined,
       pushDown: this.#wantsPushDown(request) ? this.catalog.storage.coprocessor : undefined,
-      figures: (table) => this.#figures(table, values),
+      figures: (table) => this.#tableEstimates(table, values),
     };
   }
 
@@ -293,7 +293,7 @@ export class SqlPlanner implements StatementPlanner {
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??
           renewed(new SelectPlan(prepared).guardedBy(this.catalog.metadataLocks), values);
-        return this.#mayReadColumns(prepared) ? this.#renewedWithCopies(plan, epoch) : plan;
+        return this.#mayReadColumns(prepared) ? this.#renewedWithReplicas(plan, epoch) : plan;
       }
       case 'insert': {
         const bound = yield* bindInsert(statement, environment);
@@ -316,7 +316,7 @@ export class SqlPlanner implements StatementPlanner {
         return renewed(this.#guard(bound.context, plan, bound.targets), values);
       }
       case 'flashback-to-timestamp':
-        return this.#planRewind(statement, environment);
+        return this.#planFlashback(statement, environment);
       case 'explain': {
         if (statement.target.kind !== 'statement') return undefined;
         const explained = statement.target.statement;
@@ -376,13 +376,13 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Returns whether the choice of engine could change when replicas are added or dropped. */
   #mayReadColumns(prepared: PreparedQuery): boolean {
-    if (wantsColumns(prepared)) return true;
+    if (declaresColumnar(prepared)) return true;
     const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
-    return this.#columnar?.isWatching === true && rowsOf(prepared, rows) >= MANY_ROWS;
+    return this.#columnar?.isWatching === true && rowsOf(prepared, rows) >= MIN_COLUMNAR_ROWS;
   }
 
   /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */
-  #renewedWithCopies(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
+  #renewedWithReplicas(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
     const copies = this.#columnar;
     const { fits, isOutdated } = plan;
     plan.fits = (parameters) => copies?.epoch === epoch && fits?.(parameters) !== false;
@@ -449,7 +449,7 @@ export class SqlPlanner implements StatementPlanner {
     return this.#guardRows(environment, new ReplayPlan(targets, changers, catalog, settings), written);
   }
 
-  #planRewind({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
+  #planFlashback({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
     const past = defined(environment.past, 'the session supplies the schema at the time that a write names');
     const { catalog } = this;
     const targets = rewindTargets(tables, environment, past);
@@ -519,7 +519,7 @@ export class SqlPlanner implements StatementPlanner {
       const isShown = database.toLowerCase() === 'performance_schema';
       const kept = isShown ? this.schema().virtualTable(database, name) : undefined;
       if (kept !== undefined)
-        return { kind: 'table', text: showPlacedTable(database, { ...kept.info, id: 1 as TableId }, 1n) };
+        return { kind: 'table', text: showTableWithPolicy(database, { ...kept.info, id: 1 as TableId }, 1n) };
       if (!this.hasDatabase(database)) throw sqlErrors.badDb(database);
       throw sqlErrors.noSuchTable(database, name);
     }
@@ -531,10 +531,10 @@ export class SqlPlanner implements StatementPlanner {
       return { kind: 'view', text, characterSetClient, collationConnection };
     }
     if (!table.columns.some(generatesIds)) {
-      return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), 1n) };
+      return { kind: 'table', text: showTableWithPolicy(database, tableInZone(table, zone), 1n) };
     }
     const nextId = this.#catalogOf(table).ids.peek(autoIncrementKey(table.databaseId, table.id));
-    return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), await nextId) };
+    return { kind: 'table', text: showTableWithPolicy(database, tableInZone(table, zone), await nextId) };
   }
 
   /** Throws 1049. */
@@ -543,7 +543,7 @@ export class SqlPlanner implements StatementPlanner {
     const computed = snapshot.virtualSchema(name);
     const info = snapshot.database(name)?.info ?? (computed && virtualSchemaInfo(computed));
     if (info === undefined) throw sqlErrors.badDb(name);
-    return showPlacedDatabase(info, ifNotExists);
+    return showDatabaseWithPolicy(info, ifNotExists);
   }
 
   /** Columns of a stored or virtual table, for COM_FIELD_LIST. Throws 1146. */

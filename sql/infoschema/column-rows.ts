@@ -14,9 +14,9 @@ import {
   isText,
   numericPrecision,
 } from './column-text.ts';
-import { passing } from './name-index.ts';
+import { applyFilters } from './name-index.ts';
 import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
-import { findTable, wantedTables } from './wanted-tables.ts';
+import { findTable, matchingTables } from './wanted-tables.ts';
 
 interface DescribedColumn {
   readonly schema: string;
@@ -57,7 +57,7 @@ const COLUMNS: ColumnFunctions<DescribedColumn> = {
 export function* columns(context: VirtualContext): Generator<VirtualRow> {
   const rowOf = rowBuilder(context, COLUMNS);
   const filters = context.filters('COLUMN_NAME');
-  for (const { schema, table, isVirtual } of wantedTables(context)) {
+  for (const { schema, table, isVirtual } of matchingTables(context)) {
     const mayBeBroken = table.view !== undefined && !isVirtual;
     if (mayBeBroken && !isViewValid(table, schema, (...place) => findTable(context, ...place))) continue;
     const visible: DescribedColumn[] = [];
@@ -69,6 +69,6 @@ export function* columns(context: VirtualContext): Generator<VirtualRow> {
       const privileges = context.statement.access.columnPrivileges(schema, table.name, name);
       if (privileges.length > 0) visible.push({ schema, table, column, name, type, position, privileges });
     }
-    for (const column of passing(visible, filters)) yield rowOf(column);
+    for (const column of applyFilters(visible, filters)) yield rowOf(column);
   }
 }

@@ -8,7 +8,7 @@ import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
 import type { ColumnarReplicaStatus } from '../session/state/columnar-status.ts';
 import type { RowProvider, RowProviders, VirtualContext } from './virtual-rows.ts';
 
-const NO_COPY: ColumnarReplicaStatus = {
+const NO_REPLICA: ColumnarReplicaStatus = {
   isAvailable: false,
   progress: 0,
   isAutomatic: false,
@@ -17,7 +17,7 @@ const NO_COPY: ColumnarReplicaStatus = {
   diskBytes: 0,
 };
 
-interface SeenTable {
+interface VisibleTable {
   readonly database: string;
   readonly table: TableInfo;
   /** The replica count requested with ALTER TABLE. */
@@ -25,7 +25,7 @@ interface SeenTable {
   readonly status: ColumnarReplicaStatus;
 }
 
-function seenTables({ catalog, server, statement: { access } }: VirtualContext): SeenTable[] {
+function visibleTables({ catalog, server, statement: { access } }: VirtualContext): VisibleTable[] {
   return [...catalog.databases].flatMap(([database, { tables }]) =>
     [...tables.values()]
       .filter((table) => access.seesTable(database, table.name))
@@ -33,13 +33,13 @@ function seenTables({ catalog, server, statement: { access } }: VirtualContext):
         database,
         table,
         wanted: columnarReplicasOf(table),
-        status: server.columnar?.statusOf(table) ?? NO_COPY,
+        status: server.columnar?.statusOf(table) ?? NO_REPLICA,
       })),
   );
 }
 
 const replicas: RowProvider = (context) =>
-  seenTables(context)
+  visibleTables(context)
     .filter(({ wanted, status }) => wanted > 0 || status.isAutomatic)
     .map(({ database, table, wanted, status }) => ({
       TABLE_SCHEMA: database,
@@ -52,7 +52,7 @@ const replicas: RowProvider = (context) =>
     }));
 
 const copies: RowProvider = (context) =>
-  seenTables(context)
+  visibleTables(context)
     .filter(({ wanted, status }) => wanted > 0 || status.reason !== undefined)
     .map(({ database, table, wanted, status }) => ({
       TABLE_SCHEMA: database,

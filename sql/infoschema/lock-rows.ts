@@ -14,12 +14,12 @@ import {
 } from '../session/monitoring/locks/transaction-reports.ts';
 import { clusterTransactions } from '../session/state/cluster-transactions.ts';
 import {
-  mayKnow,
   type RowProvider,
   type RowProviders,
   timeOf,
   type VirtualContext,
   type VirtualRow,
+  visibleProcessFilter,
 } from './virtual-rows.ts';
 
 const MAX_KEY_BYTES_IN_ID = 40;
@@ -31,7 +31,9 @@ function provider(
   rows: (reports: Reports, context: VirtualContext) => Iterable<VirtualRow>,
 ): RowProvider {
   return (context) =>
-    chain(clusterTransactions(context.server, withLocks), (reports) => rows(reports.filter(mayKnow(context)), context));
+    chain(clusterTransactions(context.server, withLocks), (reports) =>
+      rows(reports.filter(visibleProcessFilter(context)), context),
+    );
 }
 
 function lockId(transaction: string, { mode, start }: ReportedLock): string {

@@ -4,7 +4,13 @@ import { DateTime, sqlErrors } from '../../engine/index.ts';
 import type { AuditEvent } from '../session/monitoring/logs/audit-log.ts';
 import { userHost, userOf } from '../session/monitoring/logs/logged-session.ts';
 import type { SlowStatement } from '../session/monitoring/logs/slow-log.ts';
-import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
+import {
+  type RowProviders,
+  type VirtualContext,
+  type VirtualRow,
+  visibleProcessFilter,
+  zonedTime,
+} from './virtual-rows.ts';
 
 function serverId({ server }: VirtualContext): number {
   return server.globals.number('server_id');
@@ -62,7 +68,7 @@ function slowQueryRow(entry: SlowStatement, context: VirtualContext): VirtualRow
 /** Users see their own statements, or all statements with the PROCESS privilege. */
 async function slowQueries(context: VirtualContext): Promise<VirtualRow[]> {
   const statements = await context.server.logs.slow.statements();
-  return statements.filter(mayKnow(context)).map((entry) => slowQueryRow(entry, context));
+  return statements.filter(visibleProcessFilter(context)).map((entry) => slowQueryRow(entry, context));
 }
 
 async function clusterSlowQueries(context: VirtualContext): Promise<VirtualRow[]> {
@@ -71,7 +77,7 @@ async function clusterSlowQueries(context: VirtualContext): Promise<VirtualRow[]
     (await gateways?.slowStatements()) ??
     (await logs.slow.statements()).map((entry) => ({ instance: address, ...entry }));
   return all
-    .filter(mayKnow(context))
+    .filter(visibleProcessFilter(context))
     .map(({ instance, ...entry }) => ({ INSTANCE: instance, ...slowQueryRow(entry, context) }));
 }
 

@@ -16,7 +16,7 @@ function byName(left: Named, right: Named): number {
  * Returns the items whose names pass all filters, in their order. The account must be allowed to see all `items`,
  * because the time or the failure of its condition could reveal a name.
  */
-export function passing<T extends Named>(items: readonly T[], filters: readonly ColumnFilter[]): readonly T[] {
+export function applyFilters<T extends Named>(items: readonly T[], filters: readonly ColumnFilter[]): readonly T[] {
   let kept = items;
   for (const filter of filters) {
     const tested = kept;
@@ -41,7 +41,7 @@ export class NameIndex<T extends Named> {
   matching(filters: readonly ColumnFilter[], isVisible: (name: string) => boolean): readonly T[] {
     const equalTo = filters.find((filter) => filter.equalTo !== undefined)?.equalTo;
     const candidates = equalTo === undefined ? (this.#sorted ??= this.#items.toSorted(byName)) : this.#lookUp(equalTo);
-    return passing(
+    return applyFilters(
       candidates.filter(({ name }) => isVisible(name)),
       filters,
     );

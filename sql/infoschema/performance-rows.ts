@@ -2,15 +2,15 @@
 
 import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
 import { variableDefinitions, variableText } from '../session/variables/variable-definition.ts';
-import { passing } from './name-index.ts';
+import { applyFilters } from './name-index.ts';
 import { statusVariables } from './status-variables.ts';
-import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, visibleProcessFilter } from './virtual-rows.ts';
 
 function* variables(
   { server, statement, filters }: VirtualContext,
   scope: 'global' | 'session',
 ): Generator<VirtualRow> {
-  for (const definition of passing(variableDefinitions, filters('VARIABLE_NAME'))) {
+  for (const definition of applyFilters(variableDefinitions, filters('VARIABLE_NAME'))) {
     if (scope === 'global' && !definition.hasGlobal) continue;
     const value =
       scope === 'global' || !definition.hasSession
@@ -86,7 +86,7 @@ export const performanceRows: RowProviders = {
   log_status: logStatus,
   *processlist(context) {
     const { server } = context;
-    for (const process of server.processes.all().filter(mayKnow(context))) {
+    for (const process of server.processes.all().filter(visibleProcessFilter(context))) {
       yield {
         ID: process.connectionId,
         USER: process.user,

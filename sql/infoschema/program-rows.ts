@@ -8,9 +8,9 @@ import { readsRoutine, seesRoutine } from '../schema/privilege/program-privilege
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { characterLengths, hasFraction, isText, numericPrecision } from './column-text.ts';
-import { passing } from './name-index.ts';
+import { applyFilters } from './name-index.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
-import { type ListedSchema, wantedSchemas } from './wanted-tables.ts';
+import { type ListedSchema, matchingSchemas } from './wanted-tables.ts';
 
 const CATALOG = 'def';
 const MICROS = 1_000_000;
@@ -30,13 +30,13 @@ function visiblePrograms(
 ): ProgramInfo[] {
   const { programs: all } = catalog.databases.get(schema) ?? catalog.virtualSchemas.get(schema) ?? {};
   return [...(all?.values() ?? [])].filter(
-    (program) => kinds.includes(program.kind) && mayKnow(statement.access, program),
+    (program) => kinds.includes(program.kind) && canSeeProgram(statement.access, program),
   );
 }
 
 /** Returns the schemas that pass the filters and have programs that the current account may see. */
 function schemasWith(context: VirtualContext, kinds: readonly ProgramKind[]): readonly ListedSchema[] {
-  return wantedSchemas(context, SCHEMA_COLUMNS, (name) => visiblePrograms(context, name, kinds).length > 0);
+  return matchingSchemas(context, SCHEMA_COLUMNS, (name) => visiblePrograms(context, name, kinds).length > 0);
 }
 
 function byName(left: ProgramInfo, right: ProgramInfo): number {
@@ -47,12 +47,12 @@ function byName(left: ProgramInfo, right: ProgramInfo): number {
 function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): Generator<ProgramInfo> {
   const filters = NAME_COLUMNS.flatMap(context.filters);
   for (const { name } of schemasWith(context, kinds)) {
-    yield* passing(visiblePrograms(context, name, kinds), filters).toSorted(byName);
+    yield* applyFilters(visiblePrograms(context, name, kinds), filters).toSorted(byName);
   }
 }
 
 /** A trigger also requires the TRIGGER privilege on its table, which `triggers` checks. */
-function mayKnow(access: StatementAccess, program: ProgramInfo): boolean {
+function canSeeProgram(access: StatementAccess, program: ProgramInfo): boolean {
   if (program.kind === 'trigger') return access.seesDatabase(program.database);
   return program.kind === 'event' ? access.holdsInDatabase(program.database, 'EVENT') : seesRoutine(access, program);
 }

@@ -5,11 +5,11 @@
 
 import { type Key, type KeyRange, MIN_KEY } from '../../base/index.ts';
 import { indexRanges, Json, type JsonNode, recordRanges, type TableInfo, type TimeZone } from '../../engine/index.ts';
-import { FLOW_KINDS, type HotRegionAnswer, PdError, type StoreBalance } from '../../pd/index.ts';
+import { FLOW_KINDS, type HotRegionResponse, PdError, type StoreBalance } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
 import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
-import { shownFigures } from '../session/cluster/region-figures.ts';
+import { regionMetrics } from '../session/cluster/region-figures.ts';
 import { regionKeyHex } from '../session/cluster/region-keys.ts';
 import {
   localTime,
@@ -89,7 +89,7 @@ async function regionStatus(cluster: ClusterView, context: VirtualContext): Prom
 
 /** A region that holds parts of several tables has a row for each. */
 async function hotRegions(cluster: ClusterView, context: VirtualContext): Promise<VirtualRow[]> {
-  const found = await Promise.all(FLOW_KINDS.map((flow) => hotOf(cluster, flow)));
+  const found = await Promise.all(FLOW_KINDS.map((flow) => hotRegionsByFlow(cluster, flow)));
   if (found.every((regions) => regions.length === 0)) return [];
   const parts = allParts(context);
   const keys = new Map(
@@ -112,7 +112,10 @@ async function hotRegions(cluster: ClusterView, context: VirtualContext): Promis
 }
 
 /** Returns no regions if PD is of an earlier version that does not support the request. */
-async function hotOf(cluster: ClusterView, flow: (typeof FLOW_KINDS)[number]): Promise<readonly HotRegionAnswer[]> {
+async function hotRegionsByFlow(
+  cluster: ClusterView,
+  flow: (typeof FLOW_KINDS)[number],
+): Promise<readonly HotRegionResponse[]> {
   try {
     return await cluster.ask({ kind: 'hot-regions', flow });
   } catch (error) {
@@ -134,7 +137,7 @@ function partsOf(database: string, table: TableInfo): Part[] {
 
 function regionRow(status: RegionStatus): VirtualRow {
   const { region } = status;
-  const { writtenBytes, readBytes, sizeMb, keys } = shownFigures(status);
+  const { writtenBytes, readBytes, sizeMb, keys } = regionMetrics(status);
   return {
     REGION_ID: region.regionId,
     START_KEY: regionKeyHex(region.range.start),
@@ -161,7 +164,7 @@ async function storeStatus(cluster: ClusterView, { server, statement }: VirtualC
 function balanceOf(regions: readonly RegionStatus[], scoreBy: 'count' | 'sizeMb'): StoreBalance {
   const sums = {
     count: regions.length,
-    sizeMb: regions.reduce((sum, one) => sum + (shownFigures(one).sizeMb ?? 0), 0),
+    sizeMb: regions.reduce((sum, one) => sum + (regionMetrics(one).sizeMb ?? 0), 0),
   };
   return { ...sums, weight: 1, score: sums[scoreBy] };
 }

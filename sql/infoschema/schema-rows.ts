@@ -15,12 +15,12 @@ import {
   type VirtualContext,
   type VirtualRow,
 } from './virtual-rows.ts';
-import { findTable, indexesOf, storedTables, wantedSchemas, wantedTables } from './wanted-tables.ts';
+import { findTable, indexesOf, matchingSchemas, matchingTables, storedTables } from './wanted-tables.ts';
 
 const CATALOG = 'def';
 
 function* schemata(context: VirtualContext): Generator<VirtualRow> {
-  for (const { name } of wantedSchemas(context, ['SCHEMA_NAME'], (each) =>
+  for (const { name } of matchingSchemas(context, ['SCHEMA_NAME'], (each) =>
     context.statement.access.seesDatabase(each),
   )) {
     const stored = context.catalog.databases.get(name)?.info;
@@ -49,7 +49,7 @@ const INDEX_TYPES = {
 } as const;
 
 function* statistics(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, isVirtual } of wantedTables(context)) {
+  for (const { schema, table, isVirtual } of matchingTables(context)) {
     if (table.indexes.length === 0) continue;
     const isEstimated = !isVirtual && context.selected.has('CARDINALITY');
     const distinct = isEstimated ? context.statistics.summary(table).distinct : () => 0;
@@ -112,7 +112,7 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
   const rowOf = rowBuilder(context, KEY_COLUMN_USAGE);
   const isHidden = (schema: string, table: string, column: string): boolean =>
     access.columnPrivileges(schema, table, column).length === 0;
-  for (const { schema, table } of wantedTables(context)) {
+  for (const { schema, table } of matchingTables(context)) {
     for (const index of indexesOf(table)) {
       if (!index.unique && !index.primary) continue;
       for (const [position, { columnOffset }] of index.columns.entries()) {
@@ -131,7 +131,7 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* tableConstraints(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table } of wantedTables(context)) {
+  for (const { schema, table } of matchingTables(context)) {
     const row = (name: string, type: string, enforced = true): VirtualRow => ({
       CONSTRAINT_CATALOG: CATALOG,
       CONSTRAINT_SCHEMA: schema,
@@ -211,7 +211,7 @@ function plainText(select: string): string {
 
 function* views(context: VirtualContext): Generator<VirtualRow> {
   const { access } = context.statement;
-  for (const { schema, table } of wantedTables(context)) {
+  for (const { schema, table } of matchingTables(context)) {
     const { view } = table;
     if (view === undefined) continue;
     yield {
@@ -234,7 +234,7 @@ function* views(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* viewTableUsage(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table: view } of wantedTables(context, { schema: ['VIEW_SCHEMA'], table: 'VIEW_NAME' })) {
+  for (const { schema, table: view } of matchingTables(context, { schema: ['VIEW_SCHEMA'], table: 'VIEW_NAME' })) {
     if (view.view === undefined) continue;
     for (const { database, name } of tablesOf(view, schema)) {
       if (!context.statement.access.seesTable(database, name)) continue;

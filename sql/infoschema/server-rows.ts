@@ -8,7 +8,7 @@ import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { locksOf } from '../schema/catalog/xa-records.ts';
 import { type ProcessEntry, processEntry } from '../session/cluster/gateway-group.ts';
 import { ageSecondsOf, xidText } from '../session/state/xa-transactions.ts';
-import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, visibleProcessFilter } from './virtual-rows.ts';
 
 function* characterSets(): Generator<VirtualRow> {
   for (const { name, defaultCollation, description, maxBytes } of allCharsets()) {
@@ -87,7 +87,7 @@ async function processlist(context: VirtualContext): Promise<VirtualRow[]> {
   const { processes } = context.server;
   const entries = processes.all().map((process) => processEntry(processes, process));
   const states = await alteringStates(context, entries);
-  return entries.filter(mayKnow(context)).map((entry) => processRow(entry, states));
+  return entries.filter(visibleProcessFilter(context)).map((entry) => processRow(entry, states));
 }
 
 /** Returns the progress of running DDL statements by connection. Jobs are read only if such a statement is running. */
@@ -125,7 +125,7 @@ async function clusterProcesslist(context: VirtualContext): Promise<VirtualRow[]
     const entries = await gateways.processes();
     const states = await alteringStates(context, entries);
     return entries
-      .filter(mayKnow(context))
+      .filter(visibleProcessFilter(context))
       .map((entry) => ({ INSTANCE: entry.instance, ...processRow(entry, states) }));
   }
   return (await processlist(context)).map((row) => ({ INSTANCE: address, ...row }));
@@ -136,7 +136,7 @@ async function binlogReaders(context: VirtualContext): Promise<VirtualRow[]> {
   const { binlog, replicas, processes, env } = context.server;
   if (binlog === undefined || replicas.reading.size === 0) return [];
   const files = await binlog.files();
-  const mayRead = mayKnow(context);
+  const mayRead = visibleProcessFilter(context);
   return [...replicas.reading].flatMap(([id, { serverId, uuid, reader }]) => {
     const process = processes.find(id);
     if (process === undefined || !mayRead(process)) return [];
@@ -185,7 +185,7 @@ async function binlogSlots(context: VirtualContext): Promise<VirtualRow[]> {
   const oldest = fileNumber(files[0]?.name ?? '');
   const secondsSince = (ms: number): number | null =>
     ms === 0 ? null : Math.max(0, Math.floor((env.clock.nowMs() - ms) / 1000));
-  const mayRead = mayKnow(context);
+  const mayRead = visibleProcessFilter(context);
   return [...slots]
     .filter(([user]) => mayRead({ user }))
     .map(([name, slot]) => {

@@ -8,12 +8,12 @@ import { fullAccess } from '../schema/privilege/account-access.ts';
 import { histogramJson } from '../schema/statistics/histogram.ts';
 import { PAGE_BYTES, type TableSummary } from '../schema/statistics/table-summary.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
-import { type Located, type NameColumns, storedTables, type Visibility } from './wanted-tables.ts';
+import { type NameColumns, storedTables, type TableInSchema, type Visibility } from './wanted-tables.ts';
 
 /** The statistics tables name their schema column differently. */
 const NAME_COLUMNS: NameColumns = { schema: ['SCHEMA_NAME', 'DATABASE_NAME'], table: 'TABLE_NAME' };
 
-function* baseTables(context: VirtualContext, access: Visibility): Generator<Located> {
+function* baseTables(context: VirtualContext, access: Visibility): Generator<TableInSchema> {
   for (const located of storedTables(context, NAME_COLUMNS, access))
     if (located.table.view === undefined) yield located;
 }
@@ -39,7 +39,7 @@ async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> 
 }
 
 /** Skips tables that have never been analyzed. An account that may read the tables in `mysql` sees all their rows. */
-function* collectedTables(context: VirtualContext): Generator<Located & { readonly summary: TableSummary }> {
+function* collectedTables(context: VirtualContext): Generator<TableInSchema & { readonly summary: TableSummary }> {
   for (const located of baseTables(context, fullAccess)) {
     const summary = context.statistics.summary(located.table);
     if (summary.atSeconds > 0) yield { ...located, summary };

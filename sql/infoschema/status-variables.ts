@@ -3,7 +3,7 @@
  * expect them, and are always 0 or empty.
  */
 
-import { passing } from './name-index.ts';
+import { applyFilters } from './name-index.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const NAMES: readonly string[] = (
@@ -103,7 +103,7 @@ export async function statusVariables(context: VirtualContext, session: boolean)
   const { server, statement } = context;
   const { status, processes } = server;
   const all = (server.binlog === undefined ? NAMES : NAMES_WITH_LOG).map((name) => ({ name }));
-  const names = passing(all, context.filters('VARIABLE_NAME')).map(({ name }) => name);
+  const names = applyFilters(all, context.filters('VARIABLE_NAME')).map(({ name }) => name);
   const process = session ? processes.find(statement.evaluation.session.connectionId()) : undefined;
   const tls = process?.tlsDetails();
   const known: Readonly<Record<string, string | number>> = {

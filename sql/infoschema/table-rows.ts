@@ -7,17 +7,17 @@ import { isViewValid } from '../execution/ddl/view-references.ts';
 import { policyOf } from '../schema/placement/placed-table.ts';
 import type { TableSummary } from '../schema/statistics/table-summary.ts';
 import { type ColumnFunctions, localTime, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
-import { findTable, indexesOf, type Located, wantedTables } from './wanted-tables.ts';
+import { findTable, indexesOf, matchingTables, type TableInSchema } from './wanted-tables.ts';
 
 /** The AUTO_INCREMENT counters of this many tables are read concurrently, so that they share a round trip to a store. */
-const COUNTERS_AT_ONCE = 256;
+const COUNTER_BATCH_SIZE = 256;
 
 type Sizes = Pick<TableSummary, 'rows' | 'dataBytes' | 'indexBytes'>;
 
 const NO_DATA: Sizes = { rows: 0, dataBytes: 0, indexBytes: () => 0 };
 const SIZE_COLUMNS = ['TABLE_ROWS', 'AVG_ROW_LENGTH', 'DATA_LENGTH', 'INDEX_LENGTH'];
 
-interface DescribedTable extends Located {
+interface DescribedTable extends TableInSchema {
   readonly type: 'BASE TABLE' | 'VIEW' | 'SYSTEM VIEW';
   readonly sizes: Sizes;
   readonly nextId: bigint | null;
@@ -71,7 +71,9 @@ const TABLES: ColumnFunctions<DescribedTable> = {
 };
 
 /** Returns a function that builds the row of a table. `nextId` is its AUTO_INCREMENT value, if it has one. */
-export function tableRowBuilder(context: VirtualContext): (located: Located, nextId: bigint | null) => VirtualRow {
+export function tableRowBuilder(
+  context: VirtualContext,
+): (located: TableInSchema, nextId: bigint | null) => VirtualRow {
   const rowOf = rowBuilder(context, TABLES);
   const needsSizes = SIZE_COLUMNS.some((name) => context.selected.has(name));
   return ({ schema, table, isVirtual }, nextId) => {
@@ -81,22 +83,22 @@ export function tableRowBuilder(context: VirtualContext): (located: Located, nex
   };
 }
 
-async function nextIdOf({ table, isVirtual }: Located, context: VirtualContext): Promise<bigint | null> {
+async function nextIdOf({ table, isVirtual }: TableInSchema, context: VirtualContext): Promise<bigint | null> {
   const isCounted = !isVirtual && table.columns.some(({ autoIncrement }) => autoIncrement);
   return isCounted ? await context.nextId(table) : null;
 }
 
-async function readCounters(wanted: readonly Located[], context: VirtualContext): Promise<(bigint | null)[]> {
+async function readCounters(wanted: readonly TableInSchema[], context: VirtualContext): Promise<(bigint | null)[]> {
   const nextIds: (bigint | null)[] = [];
-  for (let from = 0; from < wanted.length; from += COUNTERS_AT_ONCE) {
-    const some = wanted.slice(from, from + COUNTERS_AT_ONCE);
+  for (let from = 0; from < wanted.length; from += COUNTER_BATCH_SIZE) {
+    const some = wanted.slice(from, from + COUNTER_BATCH_SIZE);
     nextIds.push(...(await Promise.all(some.map((located) => nextIdOf(located, context)))));
   }
   return nextIds;
 }
 
 export function tables(context: VirtualContext): ValueOrPromise<Iterable<VirtualRow>> {
-  const wanted = [...wantedTables(context)];
+  const wanted = [...matchingTables(context)];
   const rowOf = tableRowBuilder(context);
   function* rows(nextIds: readonly (bigint | null)[]): Generator<VirtualRow> {
     for (const [i, located] of wanted.entries()) yield rowOf(located, nextIds[i] ?? null);

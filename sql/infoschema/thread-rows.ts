@@ -7,7 +7,7 @@ import { physicalMsOf } from '../../base/index.ts';
 import type { Process } from '../session/monitoring/process-list.ts';
 import { statementEvent } from '../session/monitoring/statement-events.ts';
 import { picoseconds } from './statement-rows.ts';
-import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, visibleProcessFilter } from './virtual-rows.ts';
 
 function* threads({ server }: VirtualContext): Generator<VirtualRow> {
   for (const process of server.processes.all()) {
@@ -102,6 +102,7 @@ export const threadRows: RowProviders = {
   events_statements_current: currentStatements,
   events_transactions_current: currentTransactions,
   session_connect_attrs: ({ server }) => attributes(server.processes.all()),
-  session_account_connect_attrs: (context) => attributes(context.server.processes.all().filter(mayKnow(context))),
+  session_account_connect_attrs: (context) =>
+    attributes(context.server.processes.all().filter(visibleProcessFilter(context))),
   status_by_thread: statusByThread,
 };

@@ -24,7 +24,9 @@ export interface VirtualContext {
 }
 
 /** Returns a filter for the connections that the user may see. Those of other users require PROCESS. */
-export function mayKnow({ statement: { access } }: VirtualContext): (process: { readonly user: string }) => boolean {
+export function visibleProcessFilter({
+  statement: { access },
+}: VirtualContext): (process: { readonly user: string }) => boolean {
   if (access.holdsGlobally('PROCESS')) return () => true;
   const own = access.account?.slice(0, access.account.lastIndexOf('@'));
   return ({ user }) => user === own;

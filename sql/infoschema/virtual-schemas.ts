@@ -40,7 +40,7 @@ import { ttlTables } from './ttl-rows.ts';
 import { orderedRows, type RowProvider, type RowProviders, type VirtualContext } from './virtual-rows.ts';
 
 /** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
-type Describing = StatementContext & { readonly described?: CatalogSnapshot | undefined };
+type ContextWithCatalog = StatementContext & { readonly described?: CatalogSnapshot | undefined };
 
 const NO_ROWS: RowProvider = () => [];
 
@@ -110,7 +110,7 @@ export function createVirtualSchemas(
             get info() {
               return table.info;
             },
-            rows: (statement: Describing, offsets, filters) => {
+            rows: (statement: ContextWithCatalog, offsets, filters) => {
               const columns = offsets.map((offset) => defined(table.info.columns[offset], 'the table has the column'));
               const selected = new Set(columns.map((column) => column.name));
               const described = statement.described ?? catalog();

@@ -6,7 +6,7 @@ import type { StatementAccess } from '../statement/statement-access.ts';
 import { NameIndex } from './name-index.ts';
 import type { VirtualContext } from './virtual-rows.ts';
 
-export interface Located {
+export interface TableInSchema {
   readonly schema: string;
   readonly table: TableInfo;
   readonly isVirtual: boolean;
@@ -27,7 +27,7 @@ export interface NameColumns {
 
 export type Visibility = Pick<StatementAccess, 'seesDatabase' | 'seesTable'>;
 
-const USUAL_COLUMNS: NameColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
+const DEFAULT_NAME_COLUMNS: NameColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
 
 /** A catalog never changes, and its versions share the table maps of the databases that are the same in both. */
 const schemaIndexes = new WeakMap<CatalogSnapshot, NameIndex<ListedSchema>>();
@@ -59,7 +59,7 @@ function listSchemas({ databases, virtualSchemas }: CatalogSnapshot): ListedSche
 }
 
 /** Returns the visible schemas whose names pass the filters on `columns`, ordered by name. */
-export function wantedSchemas(
+export function matchingSchemas(
   { catalog, filters }: VirtualContext,
   columns: readonly string[],
   isVisible: (schema: string) => boolean,
@@ -72,7 +72,7 @@ function* listTables(
   schemas: readonly ListedSchema[],
   columns: NameColumns,
   access: Visibility,
-): Generator<Located> {
+): Generator<TableInSchema> {
   const filters = context.filters(columns.table);
   for (const { name: schema, isVirtual, tables } of schemas) {
     const isVisible = (name: string): boolean => access.seesTable(schema, name);
@@ -81,19 +81,19 @@ function* listTables(
 }
 
 /** Returns the tables and views that pass the filters and that the account may see, ordered by schema and name. */
-export function wantedTables(context: VirtualContext, columns = USUAL_COLUMNS): Generator<Located> {
+export function matchingTables(context: VirtualContext, columns = DEFAULT_NAME_COLUMNS): Generator<TableInSchema> {
   const { access } = context.statement;
-  const schemas = wantedSchemas(context, columns.schema, (name) => access.seesDatabase(name));
+  const schemas = matchingSchemas(context, columns.schema, (name) => access.seesDatabase(name));
   return listTables(context, schemas, columns, access);
 }
 
-/** Like `wantedTables`, without the system schemas. */
+/** Like `matchingTables`, without the system schemas. */
 export function storedTables(
   context: VirtualContext,
-  columns = USUAL_COLUMNS,
+  columns = DEFAULT_NAME_COLUMNS,
   access: Visibility = context.statement.access,
-): Generator<Located> {
-  const schemas = wantedSchemas(context, columns.schema, (name) => access.seesDatabase(name));
+): Generator<TableInSchema> {
+  const schemas = matchingSchemas(context, columns.schema, (name) => access.seesDatabase(name));
   return listTables(
     context,
     schemas.filter(({ isVirtual }) => !isVirtual),

@@ -7,7 +7,7 @@ import {
   type ChildProcess,
   type Env,
   isPromise,
-  type ProcessEnding,
+  type ProcessExit,
   type Processes,
   reportIfBug,
   type TimerHandle,
@@ -16,14 +16,14 @@ import {
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { packFailure } from './failure.ts';
 import type { HostedQuery, QueryHost } from './hosted-query.ts';
-import { MAX_UNANSWERED_PROBES, POLL_MS, PROBE_MS, STOPPING_MS } from './limits.ts';
+import { CANCEL_TIMEOUT_MS, MAX_UNANSWERED_PROBES, POLL_MS, PROBE_MS } from './limits.ts';
 import { type Frame, Link, u32 } from './link.ts';
 import type { ReadProxy } from './read-proxy.ts';
 
-const MAX_NUMBER = 2 ** 32 - 1;
+const MAX_QUERY_ID = 2 ** 32 - 1;
 
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
-export type HostEnding = (host: HelperHost, queries: readonly HostedQuery[], error: SqlError) => void;
+export type HostExitHandler = (host: HelperHost, queries: readonly HostedQuery[], error: SqlError) => void;
 
 export interface HelperStart {
   readonly processes: Processes;
@@ -40,17 +40,17 @@ export class HelperHost implements QueryHost {
   readonly #readProxy: ReadProxy;
   readonly #link: Link;
   readonly #queries = new Map<number, HostedQuery>();
-  readonly #numbers = new Map<HostedQuery, number>();
+  readonly #queryIds = new Map<HostedQuery, number>();
   /** The queries that were cancelled but have not stopped yet, with the time of cancellation. */
   readonly #stopping = new Map<number, number>();
-  readonly #onEnd: HostEnding;
-  #last = 0;
+  readonly #onEnd: HostExitHandler;
+  #lastQueryId = 0;
   #pollTimer: TimerHandle | undefined;
   /** The process has loaded its code. Before that, it can neither cancel a query nor respond to a liveness probe. */
   isReady = false;
   #probedMs = 0;
   /** The reason why the server killed the process. */
-  #givenUp: string | undefined;
+  #killReason: string | undefined;
   isGone = false;
   /** One query has exclusive use of the process. */
   isTaken = false;
@@ -60,12 +60,12 @@ export class HelperHost implements QueryHost {
    * How long a cancelled query may keep running before the process is killed. It is raised for a process that holds
    * replicas.
    */
-  stoppingMs = STOPPING_MS;
+  stoppingMs = CANCEL_TIMEOUT_MS;
   /** Receives the responses to `copy` frames. */
   onReplicaAck: ((copy: number, body: Buffer) => void) | undefined;
 
   /** Starts the helper. */
-  constructor(env: Env, start: HelperStart, readProxy: ReadProxy, onEnd: HostEnding) {
+  constructor(env: Env, start: HelperStart, readProxy: ReadProxy, onEnd: HostExitHandler) {
     const { processes, script, heapMegabytes, directory, moreArguments = [] } = start;
     const process = processes.start(script, heapMegabytes, directory, ...moreArguments);
     // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next start.
@@ -90,7 +90,7 @@ export class HelperHost implements QueryHost {
 
   /** Kills the process. `reason` appears in the error for the queries that were running in it. */
   kill(reason?: string): void {
-    this.#givenUp ??= reason;
+    this.#killReason ??= reason;
     this.#process.kill();
   }
 
@@ -106,23 +106,23 @@ export class HelperHost implements QueryHost {
       query.end(sqlErrors.helperEnded('could not be reached'));
       return;
     }
-    this.#last = this.#last === MAX_NUMBER ? 1 : this.#last + 1;
-    const number = this.#last;
+    this.#lastQueryId = this.#lastQueryId === MAX_QUERY_ID ? 1 : this.#lastQueryId + 1;
+    const number = this.#lastQueryId;
     this.#queries.set(number, query);
-    this.#numbers.set(query, number);
+    this.#queryIds.set(query, number);
     this.#link.send('run', number, ...query.body);
     this.#pollTimer ??= this.#env.timers.after(POLL_MS, () => this.#poll());
   }
 
   passed(query: HostedQuery, bytes: number): void {
-    const number = this.#numbers.get(query);
+    const number = this.#queryIds.get(query);
     if (number !== undefined) this.#link.send('more', number, u32(bytes));
   }
 
   read(query: HostedQuery, call: number, work: () => ValueOrPromise<Buffer>): void {
     query.openCalls.add(call);
     const send = (kind: 'answer' | 'refusal', bytes: Buffer): void => {
-      const number = this.#numbers.get(query);
+      const number = this.#queryIds.get(query);
       if (number === undefined || this.isGone) return;
       query.openCalls.delete(call);
       this.#link.send(kind, number, u32(call), bytes);
@@ -141,14 +141,14 @@ export class HelperHost implements QueryHost {
   }
 
   stop(query: HostedQuery): void {
-    const number = this.#numbers.get(query);
+    const number = this.#queryIds.get(query);
     if (number === undefined) return;
     this.#forget(number, query);
     if (this.isGone) return;
     this.#stopping.set(number, this.#env.clock.monotonicMs());
     this.#process.interrupt(number);
     // Unblock the query, which may be waiting for flow control or for a read that will get no response.
-    this.#link.send('more', number, u32(MAX_NUMBER));
+    this.#link.send('more', number, u32(MAX_QUERY_ID));
     for (const call of query.openCalls) this.#refuse(number, call);
   }
 
@@ -158,7 +158,7 @@ export class HelperHost implements QueryHost {
 
   #forget(number: number, query: HostedQuery): void {
     this.#queries.delete(number);
-    this.#numbers.delete(query);
+    this.#queryIds.delete(query);
   }
 
   // ---- from the helper ------------------------------------------------------------------------------------------------
@@ -220,18 +220,22 @@ export class HelperHost implements QueryHost {
     this.idleSinceMs = nowMs;
   }
 
-  #ended(ending: ProcessEnding): void {
+  #ended(ending: ProcessExit): void {
     this.isGone = true;
     this.#pollTimer?.cancel();
     const queries = [...this.#queries.values()];
     this.#queries.clear();
-    this.#numbers.clear();
+    this.#queryIds.clear();
     this.#stopping.clear();
-    this.#onEnd(this, queries, this.#givenUp === undefined ? explain(ending) : sqlErrors.helperEnded(this.#givenUp));
+    this.#onEnd(
+      this,
+      queries,
+      this.#killReason === undefined ? exitError(ending) : sqlErrors.helperEnded(this.#killReason),
+    );
   }
 }
 
-function explain({ code, signal, lastWords }: ProcessEnding): SqlError {
+function exitError({ code, signal, lastWords }: ProcessExit): SqlError {
   if (/heap out of memory|Array buffer allocation failed/i.test(lastWords)) return sqlErrors.outOfResources();
   return sqlErrors.helperEnded(signal === undefined ? `ended with code ${code ?? 'none'}` : `was ended by ${signal}`);
 }

@@ -117,10 +117,10 @@ export class HelperPool {
       this.#hosts.delete(host);
       host.kill();
     }
-    if (this.#hosts.size === 0) this.#stopLooking();
+    if (this.#hosts.size === 0) this.#stopIdleChecks();
   }
 
-  #stopLooking(): void {
+  #stopIdleChecks(): void {
     this.#idle?.close();
     this.#idle = undefined;
   }
@@ -135,7 +135,7 @@ export class HelperPool {
   }
 
   close(): void {
-    this.#stopLooking();
+    this.#stopIdleChecks();
     for (const host of this.#hosts) host.kill();
     this.#hosts.clear();
   }

@@ -73,7 +73,7 @@ export interface HelperOptions {
   readonly replicas?: HostedReplicas | undefined;
 }
 
-interface Waiting {
+interface PendingCall {
   readonly resolve: (bytes: Buffer) => void;
   readonly reject: (error: Error) => void;
 }
@@ -81,7 +81,7 @@ interface Waiting {
 class HelperStatement {
   readonly #number: number;
   readonly #link: Link;
-  readonly #calls = new Map<number, Waiting>();
+  readonly #calls = new Map<number, PendingCall>();
   #lastCall = 0;
   #window: RowsWindow | undefined;
 

@@ -17,22 +17,22 @@ export const ROWS_WINDOW_BYTES = 1024 * 1024;
 export const ROWS_FRAME_BYTES = 60 * 1024;
 
 /** The server serves helpers' reads for this long before it yields to the event loop. */
-export const ANSWERING_MS = 1;
+export const READ_PROXY_SLICE_MS = 1;
 
 /** How often offloaded queries are checked for KILL and timeouts. */
 export const POLL_MS = 50;
 
 /** A helper is killed if a cancelled query keeps running this long. The client has already received its error. */
-export const STOPPING_MS = 3000;
+export const CANCEL_TIMEOUT_MS = 3000;
 
 /** An idle helper is stopped after this time. */
 export const IDLE_MS = 5 * 60_000;
 
 /** The estimated CPU time above which a query is offloaded. See `plan-weight.ts`. */
-export const HEAVY_MICROS = 100_000;
+export const HEAVY_QUERY_MICROS = 100_000;
 
 /** Cheaper queries do not wait for the first helper to start. They run in the server, in time slices. */
-export const WORTH_WAITING_MICROS = 1_000_000;
+export const MIN_MICROS_TO_AWAIT_HELPER = 1_000_000;
 
 /** The interval of liveness probes to a busy helper, and the number of missed probes after which it is killed. */
 export const PROBE_MS = 1000;

@@ -11,7 +11,7 @@ import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
 import { HelperPool, type HelperSettings } from './helper-pool.ts';
-import { HEAVY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, WORTH_WAITING_MICROS } from './limits.ts';
+import { HEAVY_QUERY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, MIN_MICROS_TO_AWAIT_HELPER } from './limits.ts';
 import { type TableRows, weightOf } from './plan-weight.ts';
 import { ReadProxy } from './read-proxy.ts';
 import { relayOf } from './relay.ts';
@@ -42,7 +42,7 @@ export class Offload implements PlanOffload {
     run.longCalls = 'stay';
     if (!(plan instanceof SelectPlan) || plan.isWrite || !this.helpers.isUsable) return undefined;
     const { isEndless, hasPatterns } = unslicedCalls(plan.physical);
-    const isAlone = isEndless || hasMetLongCall || (hasPatterns && mayMatchLong(run));
+    const isAlone = isEndless || hasMetLongCall || (hasPatterns && mayRunSlowRegex(run));
     const mustGo = isAlone || this.#isForced;
     if (!mustGo && !this.#isHeavy(plan, run.parameters)) {
       run.longCalls = 'move';
@@ -62,7 +62,7 @@ export class Offload implements PlanOffload {
   #isHeavy({ physical }: SelectPlan, parameters: readonly Datum[]): boolean {
     if (!this.#takesHeavyQueries) return false;
     const micros = weightOf(physical, parameters, this.#tableRows);
-    return micros >= HEAVY_MICROS && (this.helpers.warmUp() || micros >= WORTH_WAITING_MICROS);
+    return micros >= HEAVY_QUERY_MICROS && (this.helpers.warmUp() || micros >= MIN_MICROS_TO_AWAIT_HELPER);
   }
 
   close(): void {
@@ -70,7 +70,7 @@ export class Offload implements PlanOffload {
   }
 }
 
-function mayMatchLong(run: StatementRun): boolean {
+function mayRunSlowRegex(run: StatementRun): boolean {
   const ticks = Number(run.variable('regexp_time_limit').value);
   return ticks === 0 || ticks > MAX_PATTERN_TICKS_IN_SERVER;
 }

@@ -24,28 +24,28 @@ export class NotPortable extends Error {
 }
 
 /** The property that tags values that are not plain data. No plan has a property of this name. */
-const MARK = '§';
+const TYPE_TAG = '§';
 
-type Marked =
-  | { readonly [MARK]: 'collation' | 'stored-collation' | 'charset'; readonly name: string }
-  | { readonly [MARK]: 'decimal'; readonly coefficient: number | bigint; readonly scale: number }
-  | { readonly [MARK]: 'date-time'; readonly date: number; readonly micros: number; readonly repeatSeconds: number }
-  | { readonly [MARK]: 'json'; readonly root: unknown };
+type TaggedValue =
+  | { readonly [TYPE_TAG]: 'collation' | 'stored-collation' | 'charset'; readonly name: string }
+  | { readonly [TYPE_TAG]: 'decimal'; readonly coefficient: number | bigint; readonly scale: number }
+  | { readonly [TYPE_TAG]: 'date-time'; readonly date: number; readonly micros: number; readonly repeatSeconds: number }
+  | { readonly [TYPE_TAG]: 'json'; readonly root: unknown };
 
-let known: Map<object, Marked> | undefined;
+let known: Map<object, TaggedValue> | undefined;
 
 /** Collations and character sets are singletons, which are recognized by identity. */
-function knownObjects(): Map<object, Marked> {
+function knownObjects(): Map<object, TaggedValue> {
   if (known !== undefined) return known;
   known = new Map();
-  for (const charset of allCharsets()) known.set(charset, { [MARK]: 'charset', name: charset.name });
+  for (const charset of allCharsets()) known.set(charset, { [TYPE_TAG]: 'charset', name: charset.name });
   for (const collation of allCollations()) {
     if (collation.stored !== undefined) {
-      known.set(collation.stored, { [MARK]: 'stored-collation', name: collation.name });
+      known.set(collation.stored, { [TYPE_TAG]: 'stored-collation', name: collation.name });
     }
   }
-  for (const collation of allCollations()) known.set(collation, { [MARK]: 'collation', name: collation.name });
-  known.set(textForBytes, { [MARK]: 'collation', name: 'utf8mb4_bin' });
+  for (const collation of allCollations()) known.set(collation, { [TYPE_TAG]: 'collation', name: collation.name });
+  known.set(textForBytes, { [TYPE_TAG]: 'collation', name: 'utf8mb4_bin' });
   return known;
 }
 
@@ -114,13 +114,13 @@ class Packer {
     return plain;
   }
 
-  #packValue(object: object): Marked | undefined {
+  #packValue(object: object): TaggedValue | undefined {
     if (object instanceof Decimal) {
-      return { [MARK]: 'decimal', coefficient: object.coefficient, scale: object.scale };
+      return { [TYPE_TAG]: 'decimal', coefficient: object.coefficient, scale: object.scale };
     }
     if (object instanceof DateTime)
-      return { [MARK]: 'date-time', date: object.date, micros: object.micros, repeatSeconds: object.repeatSeconds };
-    return object instanceof Json ? { [MARK]: 'json', root: this.pack(object.root) } : undefined;
+      return { [TYPE_TAG]: 'date-time', date: object.date, micros: object.micros, repeatSeconds: object.repeatSeconds };
+    return object instanceof Json ? { [TYPE_TAG]: 'json', root: this.pack(object.root) } : undefined;
   }
 }
 
@@ -134,8 +134,8 @@ class Unpacker {
   }
 
   #unpackObject(object: object): object {
-    if (MARK in object) {
-      const made = this.#make(object as Marked);
+    if (TYPE_TAG in object) {
+      const made = this.#make(object as TaggedValue);
       this.#unpacked.set(object, made);
       return made;
     }
@@ -157,8 +157,8 @@ class Unpacker {
     return object;
   }
 
-  #make(marked: Marked): object {
-    switch (marked[MARK]) {
+  #make(marked: TaggedValue): object {
+    switch (marked[TYPE_TAG]) {
       case 'collation':
         return findCollation(marked.name) as Collation;
       case 'stored-collation':

@@ -2,7 +2,7 @@
 
 import type { Datum, Expression } from '../../engine/index.ts';
 import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
-import { MICROS_PER_UNIT, RELAYED_READ, TRANSFERRED_ROW } from '../planning/optimizer/cost-units.ts';
+import { MICROS_PER_UNIT, PROXIED_READ_COST, ROW_TRANSFER_COST } from '../planning/optimizer/cost-units.ts';
 import { PhysicalCosts, sumCosts } from '../planning/optimizer/physical-cost.ts';
 import { isRestricted } from '../planning/plan/key-ranges.ts';
 import { findsRecords } from '../planning/plan/physical-plan.ts';
@@ -12,7 +12,7 @@ import { MAX_PAGE_PAIRS } from './limits.ts';
 export type TableRows = (tableId: number) => number;
 
 /** A query moves only if relaying its reads costs the server less than this share of running it. */
-const WORTH_MOVING = 0.75;
+const MAX_RELAY_COST_RATIO = 0.75;
 
 /** The weights of plans whose cost depends on neither parameters nor table sizes, like most frequent queries. */
 const fixedWeights = new WeakMap<PreparedPlan, number>();
@@ -37,8 +37,8 @@ export function weightOf(prepared: PreparedPlan, parameters: readonly Datum[], t
     limitedRows: ({ count, offset }) => numberOf(count) + (offset === undefined ? 0 : numberOf(offset)),
   });
   const { total, rowsRead, reads } = sumCosts([prepared, ...prepared.initial].map(({ plan }) => costs.of(plan)));
-  const relayed = rowsRead * TRANSFERRED_ROW + (reads + rowsRead / MAX_PAGE_PAIRS) * RELAYED_READ;
-  const weight = relayed > total * WORTH_MOVING ? 0 : total * MICROS_PER_UNIT;
+  const relayed = rowsRead * ROW_TRANSFER_COST + (reads + rowsRead / MAX_PAGE_PAIRS) * PROXIED_READ_COST;
+  const weight = relayed > total * MAX_RELAY_COST_RATIO ? 0 : total * MICROS_PER_UNIT;
   if (isFixed) fixedWeights.set(prepared, weight);
   return weight;
 }

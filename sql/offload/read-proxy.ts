@@ -19,7 +19,7 @@ import { BatchTooLargeError, type DagStream, PACKED_PAIRS, type Reader, type Sca
 import { openDagRows } from '../execution/executor/dag-rows.ts';
 import { countPacked, countPairs } from '../execution/executor/examined-rows.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import { ANSWERING_MS } from './limits.ts';
+import { READ_PROXY_SLICE_MS } from './limits.ts';
 import { pack } from './packing.ts';
 import { encodePairs, encodeRows, encodeTooLarge } from './pairs.ts';
 import { OpenParts, type PartSource } from './parts.ts';
@@ -45,7 +45,7 @@ export class ReadProxy {
   }
 
   #answer(): void {
-    const untilMs = this.#clock.monotonicMs() + ANSWERING_MS;
+    const untilMs = this.#clock.monotonicMs() + READ_PROXY_SLICE_MS;
     for (let work = this.#queue.shift(); work !== undefined; work = this.#queue.shift()) {
       work();
       if (this.#clock.monotonicMs() < untilMs) continue;

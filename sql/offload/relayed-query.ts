@@ -22,7 +22,7 @@ export interface RelayedStatement {
   readonly deadlineMs: number;
 }
 
-interface Arrived {
+interface ReceivedBatch {
   readonly batch: Batch;
   readonly bytes: number;
 }
@@ -38,11 +38,11 @@ export class RelayedQuery implements Operator, HostedQuery {
   readonly #run: StatementRun;
   readonly #session: RunningSession;
   readonly #deadlineMs: number;
-  readonly #arrived: Arrived[] = [];
+  readonly #received: ReceivedBatch[] = [];
   /** The size of the batch that the session is currently consuming. */
-  #passing = 0;
+  #currentBatchBytes = 0;
   #hasReturnedRows = false;
-  #hasStartedAgain = false;
+  #hasRestarted = false;
   #end: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
 
@@ -67,16 +67,16 @@ export class RelayedQuery implements Operator, HostedQuery {
   }
 
   async next(): Promise<Batch | null> {
-    if (this.#passing > 0) this.#host.passed(this, this.#passing);
-    this.#passing = 0;
-    while (this.#arrived.length === 0 && this.#end === undefined) {
+    if (this.#currentBatchBytes > 0) this.#host.passed(this, this.#currentBatchBytes);
+    this.#currentBatchBytes = 0;
+    while (this.#received.length === 0 && this.#end === undefined) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
-    const arrived = this.#arrived.shift();
+    const arrived = this.#received.shift();
     if (arrived !== undefined) {
-      this.#passing = arrived.bytes;
+      this.#currentBatchBytes = arrived.bytes;
       return arrived.batch;
     }
     if (this.#end?.error !== undefined) throw this.#end.error;
@@ -101,7 +101,7 @@ export class RelayedQuery implements Operator, HostedQuery {
       case 'packets':
       case 'values':
         this.#hasReturnedRows = true;
-        this.#arrived.push({ batch: batchOf(kind, body), bytes: body.length - 4 });
+        this.#received.push({ batch: batchOf(kind, body), bytes: body.length - 4 });
         this.#wake?.();
         return;
       case 'call': {
@@ -110,7 +110,7 @@ export class RelayedQuery implements Operator, HostedQuery {
         return;
       }
       case 'done':
-        this.#keep(unpack<TaskResult>(body));
+        this.#applyResult(unpack<TaskResult>(body));
         this.end(undefined);
         return;
       default:
@@ -120,12 +120,12 @@ export class RelayedQuery implements Operator, HostedQuery {
 
   /** A retry is allowed once, and only before any row has arrived. */
   get mayStartAgain(): boolean {
-    return !this.#hasReturnedRows && !this.#hasStartedAgain;
+    return !this.#hasReturnedRows && !this.#hasRestarted;
   }
 
   /** Restarts the query from the beginning in another helper. */
   startAgain(host: QueryHost): void {
-    this.#hasStartedAgain = true;
+    this.#hasRestarted = true;
     // The results of these reads are no longer needed.
     this.#reads.close().catch(reportIfBug);
     this.openCalls.clear();
@@ -145,7 +145,7 @@ export class RelayedQuery implements Operator, HostedQuery {
   }
 
   /** Applies the query's side effects to its session. */
-  #keep(result: TaskResult): void {
+  #applyResult(result: TaskResult): void {
     const { state, functions } = this.#session;
     keepWarnings(state, result);
     for (const [name, value] of result.userVariables) functions.setUserVariable(name, value);

@@ -49,7 +49,7 @@ class RelayedRows implements DagStream {
   readonly #call: CallServer;
   readonly #stream: number;
   #first: DagStart | undefined;
-  #isOver = false;
+  #isExhausted = false;
 
   constructor(call: CallServer, stream: number, first: DagStart) {
     this.#call = call;
@@ -58,17 +58,17 @@ class RelayedRows implements DagStream {
   }
 
   async next(): Promise<Batch | null> {
-    if (this.#isOver) return null;
+    if (this.#isExhausted) return null;
     const first = this.#first;
     this.#first = undefined;
     const batch = unpack<Batch | null>(await this.#call({ kind: 'rows', stream: this.#stream, first }));
-    this.#isOver = batch === null;
+    this.#isExhausted = batch === null;
     return batch;
   }
 
   close(): void {
-    const isOpen = this.#first === undefined && !this.#isOver;
-    this.#isOver = true;
+    const isOpen = this.#first === undefined && !this.#isExhausted;
+    this.#isExhausted = true;
     if (isOpen) this.#call({ kind: 'end', scan: this.#stream }).catch(reportIfBug);
   }
 }
@@ -79,30 +79,30 @@ class RelayedScanner implements Scanner {
   readonly #scan: number;
   #first: ScanStart | undefined;
   /** The number of pairs that remain within the caller's limit. */
-  #wanted: number;
+  #remainingPairs: number;
   #pagePairs = FIRST_PAGE_PAIRS;
   /** A page that has not been decoded yet. */
   #bytes: Buffer | undefined;
   #page: readonly KvPair[] = [];
   #at = 0;
-  #ahead: Promise<Buffer> | undefined;
-  #isOver = false;
+  #prefetchedPage: Promise<Buffer> | undefined;
+  #isExhausted = false;
 
   constructor(call: CallServer, scan: number, first: ScanStart) {
     this.#call = call;
     this.#scan = scan;
     this.#first = first;
-    this.#wanted = first.limit ?? Number.POSITIVE_INFINITY;
+    this.#remainingPairs = first.limit ?? Number.POSITIVE_INFINITY;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     if (this.#bytes !== undefined || this.#at < this.#page.length) return this.#take(maxPairs);
-    return this.#isOver ? [] : chain(this.#turnPage(maxPairs), () => this.#take(maxPairs));
+    return this.#isExhausted ? [] : chain(this.#loadNextPage(maxPairs), () => this.#take(maxPairs));
   }
 
   nextPacked(maxPairs: number): Promise<PackedRows | undefined> | undefined {
-    if (this.#isOver || this.#at < this.#page.length) return undefined;
-    const here = this.#bytes === undefined ? this.#turnPage(maxPairs) : Promise.resolve();
+    if (this.#isExhausted || this.#at < this.#page.length) return undefined;
+    const here = this.#bytes === undefined ? this.#loadNextPage(maxPairs) : Promise.resolve();
     return here.then(() => {
       const bytes = this.#bytes;
       if (bytes === undefined || countOf(bytes) > maxPairs) return undefined;
@@ -111,24 +111,25 @@ class RelayedScanner implements Scanner {
     });
   }
 
-  async #turnPage(maxPairs: number): Promise<void> {
+  async #loadNextPage(maxPairs: number): Promise<void> {
     // The caller reads past its stated limit, so assume that it wants everything.
-    if (this.#wanted <= 0) this.#wanted = Number.POSITIVE_INFINITY;
-    const bytes = await (this.#ahead ?? this.#ask(Math.min(Math.max(1, maxPairs), this.#wanted, this.#pagePairs)));
-    this.#ahead = undefined;
+    if (this.#remainingPairs <= 0) this.#remainingPairs = Number.POSITIVE_INFINITY;
+    const bytes = await (this.#prefetchedPage ??
+      this.#requestPage(Math.min(Math.max(1, maxPairs), this.#remainingPairs, this.#pagePairs)));
+    this.#prefetchedPage = undefined;
     const count = countOf(bytes);
-    this.#isOver = count === 0;
-    this.#bytes = this.#isOver ? undefined : bytes;
-    this.#wanted -= count;
-    if (this.#isOver || this.#wanted <= 0) return;
+    this.#isExhausted = count === 0;
+    this.#bytes = this.#isExhausted ? undefined : bytes;
+    this.#remainingPairs -= count;
+    if (this.#isExhausted || this.#remainingPairs <= 0) return;
     const fitting = Math.max(1, Math.floor((PAGE_BYTES * count) / bytes.length));
     this.#pagePairs = Math.min(MAX_PAGE_PAIRS, this.#pagePairs * 4, fitting);
-    this.#ahead = this.#ask(Math.min(this.#pagePairs, this.#wanted));
+    this.#prefetchedPage = this.#requestPage(Math.min(this.#pagePairs, this.#remainingPairs));
     // The error is reported when the page is awaited.
-    this.#ahead.catch(reportIfBug);
+    this.#prefetchedPage.catch(reportIfBug);
   }
 
-  #ask(maxPairs: number): Promise<Buffer> {
+  #requestPage(maxPairs: number): Promise<Buffer> {
     const first = this.#first;
     this.#first = undefined;
     return this.#call({ kind: 'page', scan: this.#scan, maxPairs, first });
@@ -150,8 +151,8 @@ class RelayedScanner implements Scanner {
   }
 
   close(): void {
-    const isOpen = this.#first === undefined && !this.#isOver;
-    this.#isOver = true;
+    const isOpen = this.#first === undefined && !this.#isExhausted;
+    this.#isExhausted = true;
     this.#bytes = undefined;
     this.#page = [];
     if (isOpen) this.#call({ kind: 'end', scan: this.#scan }).catch(reportIfBug);

@@ -18,7 +18,7 @@ export interface RowsSink<Batch> {
 export class RowsWindow {
   readonly #send: SendRows;
   #inFlightBytes = 0;
-  #taken: (() => void) | undefined;
+  #onAcknowledged: (() => void) | undefined;
 
   constructor(send: SendRows) {
     this.#send = send;
@@ -32,13 +32,13 @@ export class RowsWindow {
   /** Called when the server has consumed this many bytes, or to unblock a cancelled statement. */
   passed(bytes: number): void {
     this.#inFlightBytes -= bytes;
-    this.#taken?.();
+    this.#onAcknowledged?.();
   }
 
   async untilRoom(): Promise<void> {
     while (this.#inFlightBytes > ROWS_WINDOW_BYTES) {
       await new Promise<void>((resolve) => {
-        this.#taken = resolve;
+        this.#onAcknowledged = resolve;
       });
     }
   }

@@ -10,16 +10,16 @@ export interface UnslicedCalls {
   readonly hasPatterns: boolean;
 }
 
-const known = new WeakMap<PreparedPlan, UnslicedCalls>();
+const callsCache = new WeakMap<PreparedPlan, UnslicedCalls>();
 
 export function unslicedCalls(prepared: PreparedPlan): UnslicedCalls {
-  let calls = known.get(prepared);
+  let calls = callsCache.get(prepared);
   if (calls === undefined) {
     const names = new Set<string>();
     for (const { plan } of [prepared, ...prepared.initial]) addCalls(plan, names);
     const durations = [...names].map((name) => functionTraits(name).duration);
     calls = { isEndless: durations.includes('unbounded'), hasPatterns: durations.includes('pattern') };
-    known.set(prepared, calls);
+    callsCache.set(prepared, calls);
   }
   return calls;
 }

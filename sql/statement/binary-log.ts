@@ -97,4 +97,4 @@ export interface BinaryLog {
 /** Part of the message of error 1598 while the binlog is stopped for this reason. */
 export const BINLOG_HISTORY_LOST = 'history that the binlog needs was garbage collected';
 /** Part of the message of error 1598 while the change feed does not advance. The cause follows it. */
-export const BINLOG_IS_HELD_UP = 'is waiting for';
+export const BINLOG_STALLED_TEXT = 'is waiting for';

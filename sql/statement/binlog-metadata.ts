@@ -3,7 +3,7 @@
  * are recorded.
  */
 
-export interface StatementNote {
+export interface StatementMetadata {
   readonly kind: 'statement';
   /** binlog_row_image, where it is not FULL. */
   readonly rowImage?: 'minimal' | 'noblob' | undefined;
@@ -25,7 +25,7 @@ export interface StatementNote {
   readonly text?: string | undefined;
 }
 
-export interface TransactionNote {
+export interface TransactionMetadata {
   readonly kind: 'transaction';
   /** sql_log_bin is off, so the transaction is not logged. */
   readonly isHidden?: boolean | undefined;
@@ -37,13 +37,13 @@ export interface TransactionNote {
   readonly following?: readonly BatchedTransaction[] | undefined;
 }
 
-export interface BatchedTransaction extends Pick<TransactionNote, 'gtid' | 'serverId'> {
+export interface BatchedTransaction extends Pick<TransactionMetadata, 'gtid' | 'serverId'> {
   /** Its changes are those from this order up to that of the next transaction. */
   readonly order: number;
 }
 
 /** The session settings that differ from the defaults. */
-export interface NotedSession {
+export interface SessionMetadata {
   /** The id of the interned settings (`catalog/interned-settings.ts`), or 0 if they are not interned. */
   readonly number: number;
   readonly settings: Readonly<Record<string, string | number | null>>;
@@ -55,8 +55,8 @@ export interface LoggedSession {
    * Returns the settings, including the time zone if the first change may have depended on it. Returns undefined if all
    * are defaults.
    */
-  noted(usesTimeZone: boolean): NotedSession | undefined;
-  /** Whether the binlog format uses `StatementNote.locked`. */
+  noted(usesTimeZone: boolean): SessionMetadata | undefined;
+  /** Whether the binlog format uses `StatementMetadata.locked`. */
   readonly tellsLocked: boolean;
   /** Whether the binlog format uses `given` and `replaces`. */
   readonly tellsWrites: boolean;
@@ -64,8 +64,8 @@ export interface LoggedSession {
   readonly putsParentsFirst: boolean;
 }
 
-export interface ChangeNotes {
+export interface ChangeMetadata {
   readonly session?: LoggedSession | undefined;
-  readonly transaction?: TransactionNote | undefined;
-  readonly statement?: StatementNote | undefined;
+  readonly transaction?: TransactionMetadata | undefined;
+  readonly statement?: StatementMetadata | undefined;
 }

@@ -4,16 +4,16 @@
  */
 
 import { type Host, isHeapTight, type TemporaryFiles } from '../../base/index.ts';
-import { type HoldingContext, type MemoryTracker, type SpillUse, sqlErrors } from '../../engine/index.ts';
+import { type BufferContext, type MemoryTracker, type SpillUse, sqlErrors } from '../../engine/index.ts';
 
 /** Above this share of the limit, operators that can spill to disk do so. */
-const TIGHT_SHARE = 0.6;
+const HEAP_PRESSURE_RATIO = 0.6;
 
 /** The heap usage is checked again after this many bytes were charged. */
-const LOOK_BYTES = 1024 * 1024;
+const HEAP_CHECK_BYTES = 1024 * 1024;
 
 /** The bytes of a cursor's rows that are kept in memory. */
-const LASTING_BYTES = 256 * 1024;
+const CURSOR_MEMORY_BYTES = 256 * 1024;
 
 export interface MemoryAccountOptions {
   /** Spill files. Without them, statements fail when memory runs out. */
@@ -26,7 +26,7 @@ export class MemoryAccount implements MemoryTracker {
   readonly files: TemporaryFiles | undefined;
   readonly #host: Host | undefined;
   #usedBytes = 0;
-  #sinceLook = 0;
+  #bytesSinceHeapCheck = 0;
   #isHeapFull = false;
 
   constructor(limitBytes: number, { files, host }: MemoryAccountOptions = {}) {
@@ -36,10 +36,10 @@ export class MemoryAccount implements MemoryTracker {
   }
 
   /** The context for rows that outlive their statement. All but a small amount is spilled to disk. */
-  get lasting(): HoldingContext {
+  get lasting(): BufferContext {
     const { files } = this;
     const isDue = (_use: SpillUse, heldBytes: number, moreBytes: number): boolean =>
-      heldBytes + moreBytes > LASTING_BYTES;
+      heldBytes + moreBytes > CURSOR_MEMORY_BYTES;
     return { memory: this, spill: files && { isDue, create: () => files.create() } };
   }
 
@@ -51,7 +51,7 @@ export class MemoryAccount implements MemoryTracker {
   consume(bytes: number): void {
     if (this.#usedBytes + bytes > this.limitBytes) throw sqlErrors.outOfMemory(bytes);
     this.#usedBytes += bytes;
-    this.#sinceLook += bytes;
+    this.#bytesSinceHeapCheck += bytes;
   }
 
   release(bytes: number): void {
@@ -60,9 +60,9 @@ export class MemoryAccount implements MemoryTracker {
 
   /** Returns whether an operator that can spill should do so instead of allocating `bytes` more. */
   isTight(bytes: number): boolean {
-    if (this.#usedBytes + bytes > this.limitBytes * TIGHT_SHARE) return true;
-    if (this.#host !== undefined && this.#sinceLook + bytes > LOOK_BYTES) {
-      this.#sinceLook = 0;
+    if (this.#usedBytes + bytes > this.limitBytes * HEAP_PRESSURE_RATIO) return true;
+    if (this.#host !== undefined && this.#bytesSinceHeapCheck + bytes > HEAP_CHECK_BYTES) {
+      this.#bytesSinceHeapCheck = 0;
       this.#isHeapFull = isHeapTight(this.#host);
     }
     return this.#isHeapFull;

@@ -19,7 +19,7 @@ export interface GlobalNeed {
 }
 
 /** Requires all these privileges on *.*, as for granting them (error 1045, or 1227 for dynamic privileges). */
-export interface EverywhereNeed {
+export interface AllGlobalNeed {
   readonly kind: 'everywhere';
   readonly privileges: readonly string[];
   /** Each privilege needs its own grant option. */
@@ -38,7 +38,7 @@ export interface DatabaseNeed {
 }
 
 /** Requires any privilege on the database or on an object in it, as USE does (error 1044). */
-export interface PresenceNeed {
+export interface AnyPrivilegeNeed {
   readonly kind: 'presence';
   readonly database: string;
   /** The error for a missing database takes precedence over the privilege check. */
@@ -159,9 +159,9 @@ export interface ViewNeed {
 
 export type Need =
   | GlobalNeed
-  | EverywhereNeed
+  | AllGlobalNeed
   | DatabaseNeed
-  | PresenceNeed
+  | AnyPrivilegeNeed
   | TableNeed
   | ColumnNeed
   | RoutineNeed

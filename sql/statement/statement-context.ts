@@ -14,7 +14,7 @@ import type {
   TypedValue,
 } from '../../engine/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
-import type { ChangeNotes } from './binlog-metadata.ts';
+import type { ChangeMetadata } from './binlog-metadata.ts';
 import type { InnerStatements } from './inner-statements.ts';
 import type { ProgramInfo } from './program-info.ts';
 import type { ReplicatedStep } from './replica-progress.ts';
@@ -123,7 +123,7 @@ export interface StatementContext {
   currentDatabase(): string | null;
   variable(name: string): TypedValue;
   /** The binlog metadata for the statement's row changes, or undefined if the binlog is disabled. */
-  readonly changeNotes: ChangeNotes | undefined;
+  readonly changeNotes: ChangeMetadata | undefined;
   /** Set if a replication channel runs the statement. */
   readonly replicatedStep?: ReplicatedStep | undefined;
   /** The outermost enclosing statement, or this one. The binlog treats all their rows as one statement. */
@@ -158,8 +158,8 @@ export interface StatementContext {
  * The schema changed between the planning of a statement and the moment at which it reads: nothing was read or written
  * yet, and the statement has to be planned again.
  */
-export class SchemaMoved extends Error {
-  override readonly name = 'SchemaMoved';
+export class SchemaChangedError extends Error {
+  override readonly name = 'SchemaChangedError';
 }
 
 export type StatementOutcome =

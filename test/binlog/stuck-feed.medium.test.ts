@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TS, pause, type RegionId, realEnv } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { BINLOG_IS_HELD_UP, openSql } from '../../sql/index.ts';
+import { BINLOG_STALLED_TEXT, openSql } from '../../sql/index.ts';
 import type { ChangeFeed } from '../../tikv-lite/index.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';
 import { openLoggedServer } from './statements/logged-server.ts';
@@ -13,7 +13,7 @@ import { openLoggedServer } from './statements/logged-server.ts';
 function stuckOnce(feed: ChangeFeed): ChangeFeed {
   let count = 0;
   const holdUp = { regionId: 1 as RegionId, transaction: undefined, cause: 'locks' };
-  const reach = (): Promise<never> => Promise.reject(sqlErrors.binlogLoggingImpossible(`${BINLOG_IS_HELD_UP} locks`));
+  const reach = (): Promise<never> => Promise.reject(sqlErrors.binlogLoggingImpossible(`${BINLOG_STALLED_TEXT} locks`));
   return {
     subscribe: (request) =>
       count++ === 0 ? { resolvedTs: NO_TS, holdUp, reach, close: () => undefined } : feed.subscribe(request),

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { type Key, realEnv } from '../../base/index.ts';
-import type { RegionAnswer } from '../../pd/index.ts';
+import type { RegionResponse } from '../../pd/index.ts';
 import { openLevelEngine } from '../../tikv-lite/index.ts';
 import { startCluster } from '../support/cluster-process.ts';
 
@@ -30,7 +30,7 @@ test('ctl check finds a replica with different data, and PD rebuilds it', async 
     const pd = `${cluster.pd.host}:${cluster.pd.port}`;
     const { status, stdout, stderr } = spawnSync(process.execPath, [mainScript, 'ctl', '--pd', pd, '--json', ...words]);
     assert.equal(String(stderr), '');
-    return { status, rows: JSON.parse(String(stdout)) as readonly (RegionAnswer & Record<string, unknown>)[] };
+    return { status, rows: JSON.parse(String(stdout)) as readonly (RegionResponse & Record<string, unknown>)[] };
   };
   const voters = () =>
     ctl('regions').rows[0]!.peers.filter(({ role, state }) => role === 'voter' && state === 'normal');

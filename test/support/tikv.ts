@@ -4,7 +4,7 @@
  */
 
 import { createInterface } from 'node:readline';
-import { fatalErrorOf, isTikvChatter, spawnTikvNode, untilTikvServes } from '../../cli/playground/tikv/launch.ts';
+import { fatalErrorOf, isTikvLogNoise, spawnTikvNode, untilTikvServes } from '../../cli/playground/tikv/launch.ts';
 import type { TikvLayout, TikvNode } from '../../cli/playground/tikv/nodes.ts';
 import { type RoleProcess, roleProcessOf } from './role-process.ts';
 
@@ -35,7 +35,7 @@ export const SMALL_TIKV_REGIONS: TikvTuning = {
 /** Resolves when the node serves. */
 export async function startTikvNode(node: TikvNode): Promise<RoleProcess> {
   const child = spawnTikvNode(node);
-  createInterface({ input: child.stderr! }).on('line', (line) => isTikvChatter(line) || console.error(line));
+  createInterface({ input: child.stderr! }).on('line', (line) => isTikvLogNoise(line) || console.error(line));
   if (await untilTikvServes(node, child)) return roleProcessOf(child, new Map([['status', { port: node.statusPort }]]));
   throw new Error(`${node.name} exited before it was ready: ${fatalErrorOf(node) ?? `see ${node.logFile}`}`);
 }

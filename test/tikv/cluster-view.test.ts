@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { type Key, MIN_KEY, realEnv } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { TikvPdApi } from '../../pd/rpc/index.ts';
-import { shownFigures } from '../../sql/session/cluster/region-figures.ts';
+import { regionMetrics } from '../../sql/session/cluster/region-figures.ts';
 import { type ClusterView, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../tikv-lite/raftstore/region-keys.ts';
 
@@ -42,7 +42,7 @@ before(async () => {
 after(() => server.close());
 
 async function figures(): Promise<unknown> {
-  return (await view.regions({ start: MIN_KEY })).map((region) => Object.values(shownFigures(region)));
+  return (await view.regions({ start: MIN_KEY })).map((region) => Object.values(regionMetrics(region)));
 }
 
 test('a region has the statistics from PD, and no size until its leader has measured it', async () => {

@@ -17,7 +17,7 @@ import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
 import type { Message } from '../../raft/index.ts';
 import { ClusterFeatures } from '../../tikv-lite/client/cluster-features.ts';
 import { openLoneStore } from '../../tikv-lite/index.ts';
-import { firstRegionAlone } from '../../tikv-lite/raftstore/open-store.ts';
+import { singleReplicaRegion } from '../../tikv-lite/raftstore/open-store.ts';
 import { aStore } from '../pd/support/fixtures.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 import { unpackDirectory } from '../support/packed-directory.ts';
@@ -49,7 +49,7 @@ test('PD activates a version only when every store supports it, and then refuses
   const env = world.machine('pd');
   const open = () => world.settle(PlacementDriver.open({ env, directory: '/pd' }));
   let driver = await open();
-  await world.settle(driver.bootstrap(store(1, OLD_STORE), firstRegionAlone(1 as StoreId)));
+  await world.settle(driver.bootstrap(store(1, OLD_STORE), singleReplicaRegion(1 as StoreId)));
   await world.settle(driver.putStore(store(2, NEW_STORE)));
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
 
@@ -87,7 +87,7 @@ test('a feature version is activated only when all PD members support it, and ea
   const driver = group.find((member) => member.driver !== undefined)?.driver ?? assert.fail('a member leads');
   oldMemberId = group.find((member) => member.driver === undefined)?.self.memberId ?? 0;
   await world.run(1000);
-  await world.settle(driver.bootstrap(store(1, NEW_STORE), firstRegionAlone(1 as StoreId)));
+  await world.settle(driver.bootstrap(store(1, NEW_STORE), singleReplicaRegion(1 as StoreId)));
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
   oldMemberId = 0;
   await world.run(1000);

@@ -18,7 +18,7 @@ import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
 import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
-import type { Gathered } from './entries.ts';
+import type { CollectedPairs } from './entries.ts';
 import { RangeCache, UNKNOWN } from './range-cache.ts';
 
 export interface CachedEngineOptions {
@@ -42,11 +42,11 @@ interface Fill {
 }
 
 /** Larger pages do not fill the cache: such scans are as fast without it. */
-const LARGEST_FILL_PAIRS = 512;
+const MAX_FILL_PAIRS = 512;
 /** A larger value is not cached, because it would be copied and would evict thousands of rows. */
-const LARGEST_FILL_BYTES = 4 << 20;
+const MAX_FILL_BYTES = 4 << 20;
 /** Fewer pairs are faster to create one by one. */
-const FEWEST_PACKED_PAIRS = 8;
+const MIN_PACKED_PAIRS = 8;
 /**
  * Once the cache is full, only one of this many missed reads fills it. A fill and the evictions for it cost as much as the
  * read, and are wasted unless the keys are read again soon. A prime number is unlikely to follow a workload's period.
@@ -142,7 +142,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   /** Fetching a single key fills the cache; fetching several does not. */
   fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
-    const values = keys.map((key) => this.#known(key));
+    const values = keys.map((key) => this.#cachedValue(key));
     const unknown = keys.filter((_, i) => values[i] === UNKNOWN);
     this.#hits += keys.length - unknown.length;
     if (unknown.length === 0) return values as readonly (Uint8Array | undefined)[];
@@ -156,7 +156,7 @@ export class CachedEngine implements KvEngine, KvCache {
     });
   }
 
-  #known(key: Key): Uint8Array | undefined | typeof UNKNOWN {
+  #cachedValue(key: Key): Uint8Array | undefined | typeof UNKNOWN {
     return rangeContains(this.#range, key) ? this.#cache.lookup(key) : UNKNOWN;
   }
 
@@ -199,12 +199,12 @@ export class CachedEngine implements KvEngine, KvCache {
 
   packCached(prefix: string, ranges: readonly KeyRange[], limit: number): PackedPairs | undefined {
     const known = this.#gatherAll(prefix, ranges, limit);
-    if (known === undefined || known.count < FEWEST_PACKED_PAIRS || known.hasLong) return undefined;
+    if (known === undefined || known.count < MIN_PACKED_PAIRS || known.hasLong) return undefined;
     this.#hits += ranges.length;
     return known.toPacked();
   }
 
-  #gatherAll(prefix: string, ranges: readonly KeyRange[], limit: number): Gathered | undefined {
+  #gatherAll(prefix: string, ranges: readonly KeyRange[], limit: number): CollectedPairs | undefined {
     if (!this.#isCachedFamily(prefix)) return undefined;
     const known = this.#cache.nothingGathered();
     for (const range of ranges) {
@@ -231,7 +231,7 @@ export class CachedEngine implements KvEngine, KvCache {
    */
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined> {
     if (range.end !== undefined && range.end <= range.start) return undefined;
-    const isLarge = limit > LARGEST_FILL_PAIRS;
+    const isLarge = limit > MAX_FILL_PAIRS;
     const cached = this.#cache.nothingGathered();
     if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge)) {
       if (isLarge) return this.#inner.scanPacked?.(range, limit);
@@ -239,7 +239,7 @@ export class CachedEngine implements KvEngine, KvCache {
       this.#misses++;
       return this.#inner.scanPacked(range, limit);
     }
-    if (cached.count < FEWEST_PACKED_PAIRS || cached.hasLong) return undefined;
+    if (cached.count < MIN_PACKED_PAIRS || cached.hasLong) return undefined;
     this.#hits++;
     return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
   }
@@ -256,8 +256,8 @@ export class CachedEngine implements KvEngine, KvCache {
     const { state } = this.#inner;
     if (state === 'open' || (options.keep === true && state !== 'closed')) {
       const cached = operations.filter(({ key }) => rangeContains(this.#range, key));
-      this.#take(cached);
-      if (cached.length < operations.length) this.#forgetPast(operations);
+      this.#applyWrites(cached);
+      if (cached.length < operations.length) this.#invalidateOldVersions(operations);
       if (this.#fills.size > 0) this.#markDirty(operations);
       this.tombstones.written(cached);
     }
@@ -277,11 +277,11 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   async destroyRange(range: KeyRange): Promise<void> {
-    this.#forget(range);
+    this.#invalidate(range);
     try {
       await this.#inner.destroyRange(range);
     } finally {
-      this.#forget(range);
+      this.#invalidate(range);
     }
   }
 
@@ -308,29 +308,29 @@ export class CachedEngine implements KvEngine, KvCache {
     return range.start >= start && (end === undefined || (range.end !== undefined && range.end <= end));
   }
 
-  #forget(range: KeyRange): void {
+  #invalidate(range: KeyRange): void {
     for (const fill of this.#fills) fill.isCancelled = true;
     this.#cache.forget(range);
   }
 
-  #take(operations: readonly WriteOperation[]): void {
+  #applyWrites(operations: readonly WriteOperation[]): void {
     const cache = this.#cache;
     const roomBytes = operations.length < this.#bulkWrites ? Number.POSITIVE_INFINITY : cache.quotaBytes * BULK_SHARE;
     for (let at = 0; at < operations.length; at++) {
       const operation = operations[at]!;
       if (operation.kind === 'delete') cache.delete(operation.key);
-      else if (operation.kind === 'run') this.#takeRun(operation);
+      else if (operation.kind === 'run') this.#applySortedBatch(operation);
       else if (cache.sizeBytes < roomBytes) cache.put(operation.key, operation.value);
       else at += cache.putSparingly(operations, at) - 1;
     }
   }
 
-  #takeRun(run: SortedBatch): void {
+  #applySortedBatch(run: SortedBatch): void {
     const cache = this.#cache;
-    if (!cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#take(run.puts());
+    if (!cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#applyWrites(run.puts());
   }
 
-  #forgetPast(operations: readonly WriteOperation[]): void {
+  #invalidateOldVersions(operations: readonly WriteOperation[]): void {
     for (let i = 0; i < operations.length; i++) {
       const key = this.#rewrittenBy?.(operations[i] as WriteOperation, operations[i + 1]);
       if (key !== undefined) this.#cache.forgetPast(key);
@@ -363,7 +363,7 @@ export class CachedEngine implements KvEngine, KvCache {
     dirty: readonly PendingPair[],
   ): void {
     const isFull = page.length >= limit;
-    if (page.length > LARGEST_FILL_PAIRS || page.some(({ value }) => value.length > LARGEST_FILL_BYTES)) return;
+    if (page.length > MAX_FILL_PAIRS || page.some(({ value }) => value.length > MAX_FILL_BYTES)) return;
     const edge = page.at(-1)?.key;
     if (edge === undefined && isFull) return;
     const pairs = reverse ? [...page].reverse() : page;

@@ -35,16 +35,16 @@ interface Run {
 }
 
 /** The entries with values that a read has found. They are valid until the cache changes. */
-export class Gathered {
+export class CollectedPairs {
   count = 0;
   /** Whether one of them has its value outside of its page. */
   hasLong = false;
-  readonly #long: LongValues;
+  readonly #longValues: LongValues;
   readonly #runs: Run[] = [];
   #last: Run | undefined;
 
   constructor(long: LongValues) {
-    this.#long = long;
+    this.#longValues = long;
   }
 
   get lastKey(): Key {
@@ -71,7 +71,7 @@ export class Gathered {
     const pairs: KvPair[] = [];
     for (const { page, from, to } of this.#runs) {
       for (let slot = from; slot < to; slot++)
-        pairs.push({ key: page.key(slot), value: readValue(page, slot, this.#long) });
+        pairs.push({ key: page.key(slot), value: readValue(page, slot, this.#longValues) });
     }
     return pairs;
   }

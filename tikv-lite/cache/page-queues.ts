@@ -9,20 +9,20 @@ import type { PageWatcher } from './page-tree.ts';
 
 const PROBATION_SHARE = 0.1;
 
-interface Place {
+interface QueueNode {
   readonly page: Page;
   queue: Queue | undefined;
-  newer: Place | undefined;
-  older: Place | undefined;
+  newer: QueueNode | undefined;
+  older: QueueNode | undefined;
 }
 
 /** A FIFO queue as a doubly linked list. */
 class Queue {
   count = 0;
-  oldest: Place | undefined;
-  #newest: Place | undefined;
+  oldest: QueueNode | undefined;
+  #newest: QueueNode | undefined;
 
-  push(place: Place): void {
+  push(place: QueueNode): void {
     place.queue = this;
     place.older = this.#newest;
     place.newer = undefined;
@@ -32,7 +32,7 @@ class Queue {
     this.count++;
   }
 
-  remove(place: Place): void {
+  remove(place: QueueNode): void {
     if (place.older === undefined) this.oldest = place.newer;
     else place.older.newer = place.newer;
     if (place.newer === undefined) this.#newest = place.older;
@@ -45,22 +45,22 @@ class Queue {
 export class PageQueues implements PageWatcher {
   readonly #probation = new Queue();
   readonly #protected = new Queue();
-  readonly #places = new Map<Page, Place>();
+  readonly #nodes = new Map<Page, QueueNode>();
 
   get count(): number {
-    return this.#places.size;
+    return this.#nodes.size;
   }
 
   added(page: Page): void {
-    const place: Place = { page, queue: undefined, newer: undefined, older: undefined };
-    this.#places.set(page, place);
+    const place: QueueNode = { page, queue: undefined, newer: undefined, older: undefined };
+    this.#nodes.set(page, place);
     this.#probation.push(place);
   }
 
   removed(page: Page): void {
-    const place = this.#places.get(page);
+    const place = this.#nodes.get(page);
     place?.queue?.remove(place);
-    this.#places.delete(page);
+    this.#nodes.delete(page);
   }
 
   /**

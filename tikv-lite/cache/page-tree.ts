@@ -16,7 +16,7 @@ export interface PageWatcher {
 }
 
 /** Two adjacent pages are merged if the result is at most this full. */
-const JOINED_FILL = 0.8;
+const MAX_MERGED_FILL = 0.8;
 export const NO_VALUE = new Uint8Array(0);
 
 const HINTS = 256;
@@ -52,7 +52,7 @@ export class PageTree {
   readonly #watcher: PageWatcher | undefined;
   readonly #first: Page;
   /** The parent level, which exists once there are two pages. Its tags are page numbers. */
-  #above: PageTree | undefined;
+  #parentLevel: PageTree | undefined;
   readonly #low = new Probe();
   /** Only the leaf level has hints. */
   readonly #hints: PageHints | undefined;
@@ -71,7 +71,8 @@ export class PageTree {
   seek(probe: Probe): boolean {
     // The key is often close to the previous one.
     let found = this.page.search(probe);
-    if (this.#above !== undefined && !belongsTo(this.page, found, probe)) found = this.#seekFar(this.#above, probe);
+    if (this.#parentLevel !== undefined && !belongsTo(this.page, found, probe))
+      found = this.#seekViaParent(this.#parentLevel, probe);
     this.slot = found < 0 ? ~found : found;
     return found >= 0;
   }
@@ -80,7 +81,7 @@ export class PageTree {
    * Uses hints because a written key is looked up three times: for its lock, for its commit, and when the commit is
    * applied.
    */
-  #seekFar(above: PageTree, probe: Probe): number {
+  #seekViaParent(above: PageTree, probe: Probe): number {
     const hash = this.#hints === undefined ? 0 : probe.hash();
     const hinted = this.#hints?.get(hash);
     if (hinted !== undefined) {
@@ -100,7 +101,7 @@ export class PageTree {
       const { page, slot } = this;
       // Split at the insertion point for ascending keys, so that pages end up full.
       const from = slot > 0 && slot === page.newest + 1 ? slot : page.count >> 1;
-      const next = this.#addBehind(page, from < page.count ? page.key(from) : probe.key);
+      const next = this.#addPageAfter(page, from < page.count ? page.key(from) : probe.key);
       if (from < page.count) page.moveTo(next, from);
       if (slot === from) page.newest = slot - 1;
       this.seek(probe);
@@ -117,10 +118,10 @@ export class PageTree {
   /** Merges the page with a neighbour if both fit into one. */
   join(page: Page): void {
     const { previous, next } = page;
-    if (previous !== undefined && previous.fill + page.fill <= JOINED_FILL) {
+    if (previous !== undefined && previous.fill + page.fill <= MAX_MERGED_FILL) {
       page.moveTo(previous, 0);
       this.#drop(page);
-    } else if (next !== undefined && next.fill + page.fill <= JOINED_FILL) {
+    } else if (next !== undefined && next.fill + page.fill <= MAX_MERGED_FILL) {
       next.moveTo(page, 0);
       this.#drop(next);
     }
@@ -136,24 +137,24 @@ export class PageTree {
     return this.#pool.at(previous.tag(previous.count - 1));
   }
 
-  #leadTo(page: Page): void {
+  #addToParent(page: Page): void {
     this.seek(this.#low.set(page.low));
     this.insert(this.#low, NO_VALUE);
     this.page.setTag(this.slot, page.number);
   }
 
-  #addBehind(page: Page, low: Key): Page {
+  #addPageAfter(page: Page, low: Key): Page {
     const added = this.#pool.take();
     added.low = low;
     added.previous = page;
     added.next = page.next;
     if (page.next !== undefined) page.next.previous = added;
     page.next = added;
-    if (this.#above === undefined) {
-      this.#above = new PageTree(this.#pool);
-      this.#above.#leadTo(this.#first);
+    if (this.#parentLevel === undefined) {
+      this.#parentLevel = new PageTree(this.#pool);
+      this.#parentLevel.#addToParent(this.#first);
     }
-    this.#above.#leadTo(added);
+    this.#parentLevel.#addToParent(added);
     this.#watcher?.added(added);
     return added;
   }
@@ -164,7 +165,7 @@ export class PageTree {
     if (this.page === page) this.page = previous;
     previous.next = next;
     if (next !== undefined) next.previous = previous;
-    const above = defined(this.#above, 'a second page has a level above it');
+    const above = defined(this.#parentLevel, 'a second page has a level above it');
     above.seek(above.#low.set(page.low));
     above.remove(above.page, above.slot, above.slot + 1);
     this.#watcher?.removed(page);

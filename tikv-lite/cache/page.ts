@@ -11,7 +11,7 @@
  */
 
 import { type Key, readBinary } from '../../base/index.ts';
-import { compareBytes, PLACES } from '../kv/entries.ts';
+import { compareBytes, ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { copyAsWords, copyOut, copyWords, wordsFor } from '../kv/word-copy.ts';
@@ -26,14 +26,14 @@ const PREFIX_WORDS = 12;
 const SLOT_WORDS = 2;
 const HEADER_WORDS = 3;
 /** The space for records and slots. The prefix is stored after it. */
-const ROOM_WORDS = PAGE_WORDS - PREFIX_WORDS;
+const CAPACITY_WORDS = PAGE_WORDS - PREFIX_WORDS;
 /** The least gain for which compacting the page is worthwhile. */
-const TIDIED_WORDS = PAGE_WORDS / 16;
+const MIN_RECLAIMED_WORDS = PAGE_WORDS / 16;
 const LOW_HALF = 0xffff;
 const SIGN = 1 << 31;
 const TAG_UNIT = 2 ** 30;
 
-const scratch = new Int32Array(ROOM_WORDS);
+const scratch = new Int32Array(CAPACITY_WORDS);
 
 /** Returns the number of words that an entry occupies. */
 export function entryWords(keyLength: number, valueLength: number): number {
@@ -69,7 +69,7 @@ export class Page {
 
   /** The fraction of the page that entries occupy. */
   get fill(): number {
-    return this.#usedWords / ROOM_WORDS;
+    return this.#usedWords / CAPACITY_WORDS;
   }
 
   /** Returns the slot of the key, or the complement (`~`) of its insertion point. */
@@ -81,7 +81,7 @@ export class Page {
       const isBelow = shared === probe.length || probe.bytes[shared]! < this.#bytes[4 * this.#prefixAt() + shared]!;
       return isBelow ? ~0 : ~this.count;
     }
-    const head = headOf(probe.bytes, prefixLength);
+    const head = abbreviatedKeyOf(probe.bytes, prefixLength);
     // Not `partitionPoint`, because its callback would slow down every read of a key.
     let low = 0;
     let high = this.count;
@@ -201,9 +201,9 @@ export class Page {
 
   /** Compacts the page if necessary, and returns whether an entry of this size fits. */
   makeRoom(words: number): boolean {
-    if (ROOM_WORDS - this.#top - SLOT_WORDS * this.count >= words) return true;
-    if (ROOM_WORDS - this.#usedWords < words + TIDIED_WORDS && this.count > 1) return false;
-    this.#tidy();
+    if (CAPACITY_WORDS - this.#top - SLOT_WORDS * this.count >= words) return true;
+    if (CAPACITY_WORDS - this.#usedWords < words + MIN_RECLAIMED_WORDS && this.count > 1) return false;
+    this.#compact();
     return true;
   }
 
@@ -223,7 +223,7 @@ export class Page {
     const at = this.#slotAt(slot);
     const end = this.#slotAt(this.count);
     copyWords(words, end + SLOT_WORDS, words, end, at - end);
-    words[at] = headOf(probe.bytes, this.#prefixLength);
+    words[at] = abbreviatedKeyOf(probe.bytes, this.#prefixLength);
     words[at + 1] = this.#top;
     this.#top += size - SLOT_WORDS;
     this.count++;
@@ -235,7 +235,7 @@ export class Page {
    * whose flags and tag they inherit. Returns their number and overwrites `probe`.
    */
   append(run: SortedBatch, from: number, probe: Probe): number {
-    const count = fitting(run.places, from, ROOM_WORDS - this.#top - SLOT_WORDS * this.count);
+    const count = fittingEntries(run.places, from, CAPACITY_WORDS - this.#top - SLOT_WORDS * this.count);
     if (count === 0) return 0;
     this.#fitPrefix(probe.setFrom(run, from + count - 1));
     const top = this.#copyIn(run, from, from + count);
@@ -254,7 +254,11 @@ export class Page {
     const model = this.#recordAt(this.count - 1);
     const flags = this.flags(this.count - 1) << 16;
     let record = base + this.#top;
-    for (let at = PLACES * from, slot = this.#slotAt(this.count); at < PLACES * to; at += PLACES, slot -= SLOT_WORDS) {
+    for (
+      let at = ENTRY_OFFSETS * from, slot = this.#slotAt(this.count);
+      at < ENTRY_OFFSETS * to;
+      at += ENTRY_OFFSETS, slot -= SLOT_WORDS
+    ) {
       const keyStart = places[at]!;
       const keyEnd = places[at + 1]!;
       // Each key is longer than the prefix, or it would not sort after the previous entry.
@@ -306,7 +310,7 @@ export class Page {
    * Moves the entries from slot `from` on to the end of `other`, which must have space for them and only smaller keys.
    */
   moveTo(other: Page, from: number): void {
-    other.#tidy();
+    other.#compact();
     for (let slot = from; slot < this.count; slot++) {
       const record = this.#recordAt(slot);
       const size = this.#recordWords(record);
@@ -321,11 +325,11 @@ export class Page {
   }
 
   #prefixAt(): number {
-    return this.#base + ROOM_WORDS;
+    return this.#base + CAPACITY_WORDS;
   }
 
   #slotAt(slot: number): number {
-    return this.#base + ROOM_WORDS - SLOT_WORDS * (slot + 1);
+    return this.#base + CAPACITY_WORDS - SLOT_WORDS * (slot + 1);
   }
 
   #recordAt(slot: number): number {
@@ -367,7 +371,7 @@ export class Page {
       return;
     }
     const shared = this.#sharedWith(probe);
-    if (shared < this.#prefixLength) this.#setHeads(shared);
+    if (shared < this.#prefixLength) this.#setAbbreviatedKeys(shared);
   }
 
   /** Sets the prefix to the common prefix of the first and last key. */
@@ -380,10 +384,10 @@ export class Page {
     let shared = 0;
     while (shared < length && bytes[4 * first + shared] === bytes[4 * last + shared]) shared++;
     copyWords(this.#words, first, this.#words, this.#prefixAt(), wordsFor(shared));
-    this.#setHeads(shared);
+    this.#setAbbreviatedKeys(shared);
   }
 
-  #setHeads(prefixLength: number): void {
+  #setAbbreviatedKeys(prefixLength: number): void {
     this.#prefixLength = prefixLength;
     for (let slot = 0; slot < this.count; slot++) {
       const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
@@ -396,7 +400,7 @@ export class Page {
   }
 
   /** Compacts the records and puts them in key order. */
-  #tidy(): void {
+  #compact(): void {
     let top = 0;
     for (let slot = 0; slot < this.count; slot++) {
       const record = this.#recordAt(slot);
@@ -411,9 +415,9 @@ export class Page {
 }
 
 /** Returns how many pairs of a batch, starting at `from`, fit into `roomWords`. */
-function fitting(places: Int32Array, from: number, roomWords: number): number {
+function fittingEntries(places: Int32Array, from: number, roomWords: number): number {
   let count = 0;
-  for (let at = PLACES * from, left = roomWords; at < places.length; at += PLACES, count++) {
+  for (let at = ENTRY_OFFSETS * from, left = roomWords; at < places.length; at += ENTRY_OFFSETS, count++) {
     const keyLength = places[at + 1]! - places[at]!;
     const valueLength = places[at + 3]! - places[at + 2]!;
     left -= entryWords(keyLength, valueLength);
@@ -423,6 +427,6 @@ function fitting(places: Int32Array, from: number, roomWords: number): number {
 }
 
 /** Returns four key bytes as a signed integer that sorts in the same order. */
-function headOf(bytes: Uint8Array, at: number): number {
+function abbreviatedKeyOf(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) ^ SIGN;
 }

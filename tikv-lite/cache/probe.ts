@@ -1,7 +1,7 @@
 /** A search key in the word-aligned form in which cache pages compare and store keys. */
 
 import { type Key, readBinary, writeBinary } from '../../base/index.ts';
-import { PLACES } from '../kv/entries.ts';
+import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import { ABOVE_ALL_KEYS } from '../kv/key-tree.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { copyAsWords, wordsFor } from '../kv/word-copy.ts';
@@ -59,8 +59,8 @@ export class Probe {
   }
 
   setFrom({ view, places }: SortedBatch, pair: number): this {
-    const start = places[PLACES * pair]!;
-    const length = Math.min(places[PLACES * pair + 1]! - start, COMPARED_BYTES);
+    const start = places[ENTRY_OFFSETS * pair]!;
+    const length = Math.min(places[ENTRY_OFFSETS * pair + 1]! - start, COMPARED_BYTES);
     copyAsWords(view, start, start + length, this.words, 0);
     return this.#endAt(length);
   }

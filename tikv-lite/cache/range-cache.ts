@@ -12,7 +12,7 @@ import { type Key, type KeyRange, type KvPair, nextKey } from '../../base/index.
 import { ABOVE_ALL_KEYS, endOf } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
-import { ABSENT, BOUNDARY, CONTINUOUS, Gathered, HIT, HITS, LONG, PRESENT, readValue, STATE } from './entries.ts';
+import { ABSENT, BOUNDARY, CONTINUOUS, CollectedPairs, HIT, HITS, LONG, PRESENT, readValue, STATE } from './entries.ts';
 import { LONGEST_VALUE_BYTES, PAGE_BYTES, type Page } from './page.ts';
 import { PagePool } from './page-pool.ts';
 import { PageQueues } from './page-queues.ts';
@@ -26,20 +26,20 @@ type Put = Extract<WriteOperation, { kind: 'put' }>;
 export const UNKNOWN = Symbol('unknown');
 
 /** Most entries are ORDINARY: they have a value and are continuous. */
-const KNOWLEDGE = STATE | CONTINUOUS;
+const COVERAGE_FLAGS = STATE | CONTINUOUS;
 const ORDINARY = PRESENT | CONTINUOUS;
 
 /** The number of pages that get a second chance in one eviction step. Further pages are evicted unconditionally. */
-const MAX_SPARED = 64;
+const MAX_SECOND_CHANCES = 64;
 /** This many new keys in one gap are taken for an append to a table. */
 const LONG_RUN = 16;
 /** The largest share of the quota that one value may use. */
-const LONGEST_SHARE = 1 / 32;
+const MAX_VALUE_SHARE = 1 / 32;
 /** The memory that a long value needs in addition to its key and bytes. */
 const LONG_OVERHEAD_BYTES = 300;
 /** The size of the version cache, as a share of the quota and in addition to it. */
-const PAST_SHARE = 1 / 32;
-const MOST_PAST_BYTES = 2 << 20;
+const VERSION_CACHE_SHARE = 1 / 32;
+const MAX_VERSION_CACHE_BYTES = 2 << 20;
 
 export class RangeCache {
   readonly quotaBytes: number;
@@ -47,14 +47,16 @@ export class RangeCache {
   readonly #queues = new PageQueues();
   readonly #tree = new PageTree(this.#pool, this.#queues);
   readonly #probe = new Probe();
-  readonly #long = new Map<Key, Uint8Array>();
+  readonly #longValues = new Map<Key, Uint8Array>();
   #longBytes = 0;
   /** The tag of an entry is the position of its previous version in this cache. */
-  readonly #past: VersionCache;
+  readonly #oldVersions: VersionCache;
 
   constructor(quotaBytes: number) {
     this.quotaBytes = quotaBytes;
-    this.#past = new VersionCache(Math.max(PAGE_BYTES, Math.min(MOST_PAST_BYTES, quotaBytes * PAST_SHARE)));
+    this.#oldVersions = new VersionCache(
+      Math.max(PAGE_BYTES, Math.min(MAX_VERSION_CACHE_BYTES, quotaBytes * VERSION_CACHE_SHARE)),
+    );
   }
 
   get sizeBytes(): number {
@@ -67,7 +69,7 @@ export class RangeCache {
     const { page, slot } = this.#tree;
     const state = touch(page, slot) & STATE;
     if (state === BOUNDARY) return UNKNOWN;
-    return state === ABSENT ? undefined : readValue(page, slot, this.#long);
+    return state === ABSENT ? undefined : readValue(page, slot, this.#longValues);
   }
 
   /**
@@ -79,20 +81,20 @@ export class RangeCache {
     const { page, slot } = this.#tree;
     if ((page.flags(slot) & STATE) < PRESENT) return;
     const before = page.tag(slot);
-    yield readValue(page, slot, this.#long);
-    yield* this.#past.from(before);
+    yield readValue(page, slot, this.#longValues);
+    yield* this.#oldVersions.from(before);
   }
 
   /** Returns an empty collector for `gather`. */
-  nothingGathered(): Gathered {
-    return new Gathered(this.#long);
+  nothingGathered(): CollectedPairs {
+    return new CollectedPairs(this.#longValues);
   }
 
   /**
    * Collects up to `limit` entries of a range under `prefix`. Returns false if part of the range is not cached. With
    * `isPassing`, the entries do not count as read.
    */
-  gather(prefix: string, range: KeyRange, into: Gathered, limit: number, isPassing = false): boolean {
+  gather(prefix: string, range: KeyRange, into: CollectedPairs, limit: number, isPassing = false): boolean {
     const tree = this.#tree;
     const beginsInGap = !this.#seek(range.start, prefix);
     if (beginsInGap && !this.#isInKnownGap()) return false;
@@ -107,9 +109,9 @@ export class RangeCache {
         if ((flags & STATE) >= PRESENT) into.add(page, slot, flags);
         if (into.count >= limit) return true;
         isKnown = (flags & CONTINUOUS) !== 0;
-        if ((flags & KNOWLEDGE) !== ORDINARY) continue;
+        if ((flags & COVERAGE_FLAGS) !== ORDINARY) continue;
         const most = Math.min(behind, slot + limit - into.count);
-        const more = page.passAlike(slot + 1, most, KNOWLEDGE, ORDINARY, isPassing ? 0 : HIT) - slot - 1;
+        const more = page.passAlike(slot + 1, most, COVERAGE_FLAGS, ORDINARY, isPassing ? 0 : HIT) - slot - 1;
         into.extend(more);
         slot += more;
       }
@@ -119,7 +121,7 @@ export class RangeCache {
   }
 
   /** Like `gather`, in descending order. */
-  gatherReverse(range: KeyRange, into: Gathered, limit: number): boolean {
+  gatherReverse(range: KeyRange, into: CollectedPairs, limit: number): boolean {
     this.#seek(endOf(range));
     let { slot } = this.#tree;
     const start = this.#probe.set(range.start);
@@ -233,7 +235,7 @@ export class RangeCache {
    */
   #append(run: SortedBatch, from: number, flags: number): number {
     const tree = this.#tree;
-    const past = flags === CONTINUOUS ? this.#past.addNothing() : FORGOTTEN;
+    const past = flags === CONTINUOUS ? this.#oldVersions.addNothing() : FORGOTTEN;
     for (let pair = from; pair < run.count; pair++) {
       const probe = this.#probe.setFrom(run, pair);
       const value = run.valueAt(pair);
@@ -283,14 +285,15 @@ export class RangeCache {
   /** Returns false if the key has no entry. */
   #update(key: Key, value: Uint8Array): boolean {
     if (!this.#seek(key)) return false;
-    this.#replace(key, value, this.#remember(this.#tree.page, this.#tree.slot));
+    this.#replace(key, value, this.#saveOldVersion(this.#tree.page, this.#tree.slot));
     return true;
   }
 
   /** Adds a written key. The last search must have been for this key and failed. */
   #add(key: Key, value: Uint8Array): void {
     if (!this.#isInKnownGap()) this.#insert(key, value, 0);
-    else if (this.#insert(key, value, CONTINUOUS)) this.#tree.page.setTag(this.#tree.slot, this.#past.addNothing());
+    else if (this.#insert(key, value, CONTINUOUS))
+      this.#tree.page.setTag(this.#tree.slot, this.#oldVersions.addNothing());
   }
 
   /** Returns the end of the gap in which the last, failed search ended. */
@@ -311,10 +314,10 @@ export class RangeCache {
   }
 
   /** Saves the entry's value in the version cache and returns its position there. */
-  #remember(page: Page, slot: number): number {
+  #saveOldVersion(page: Page, slot: number): number {
     const state = page.flags(slot) & STATE;
-    if (state === PRESENT) return this.#past.add(page, slot);
-    return state === ABSENT ? this.#past.addNothing() : FORGOTTEN;
+    if (state === PRESENT) return this.#oldVersions.add(page, slot);
+    return state === ABSENT ? this.#oldVersions.addNothing() : FORGOTTEN;
   }
 
   /** Requires that the last search was for this key and failed. Returns false if the key is too long to cache. */
@@ -324,7 +327,7 @@ export class RangeCache {
       return false;
     }
     const tree = this.#tree;
-    const state = this.#take(key, value);
+    const state = this.#storeValue(key, value);
     tree.insert(this.#probe, state === PRESENT ? value! : NO_VALUE);
     tree.page.setFlags(tree.slot, flags | state);
     return true;
@@ -336,7 +339,7 @@ export class RangeCache {
     const { page, slot } = tree;
     const flags = page.flags(slot);
     if ((flags & STATE) === LONG) this.#release(key);
-    const state = this.#take(key, value);
+    const state = this.#storeValue(key, value);
     const inPage = state === PRESENT ? value! : NO_VALUE;
     if (!page.overwrite(slot, inPage)) {
       page.remove(slot, slot + 1);
@@ -350,22 +353,22 @@ export class RangeCache {
    * Returns the entry state for a value, and stores a long value. A very long value is not cached, because it would
    * evict everything else.
    */
-  #take(key: Key, value: Uint8Array | undefined): number {
+  #storeValue(key: Key, value: Uint8Array | undefined): number {
     if (value === undefined) return ABSENT;
     if (value.length <= LONGEST_VALUE_BYTES) return PRESENT;
-    if (value.length > this.quotaBytes * LONGEST_SHARE) return BOUNDARY;
-    this.#long.set(key, inOwnBuffer(value));
+    if (value.length > this.quotaBytes * MAX_VALUE_SHARE) return BOUNDARY;
+    this.#longValues.set(key, inOwnBuffer(value));
     this.#longBytes += LONG_OVERHEAD_BYTES + key.length + value.length;
     return LONG;
   }
 
   #release(key: Key): void {
-    this.#longBytes -= LONG_OVERHEAD_BYTES + key.length + this.#long.get(key)!.length;
-    this.#long.delete(key);
+    this.#longBytes -= LONG_OVERHEAD_BYTES + key.length + this.#longValues.get(key)!.length;
+    this.#longValues.delete(key);
   }
 
   #remove(page: Page, from: number, to: number): void {
-    for (let slot = from; slot < to && this.#long.size > 0; slot++) {
+    for (let slot = from; slot < to && this.#longValues.size > 0; slot++) {
       if ((page.flags(slot) & STATE) === LONG) this.#release(page.key(slot));
     }
     this.#tree.remove(page, from, to);
@@ -387,7 +390,7 @@ export class RangeCache {
     for (let spared = 0; this.sizeBytes > this.quotaBytes; spared++) {
       const { page, wasProtected } = this.#queues.next();
       if (page.count === 0 && this.#queues.count === 1) return;
-      if (this.#dropUnread(page, spared >= MAX_SPARED ? 0 : wasProtected ? HITS : HIT)) this.#tree.join(page);
+      if (this.#dropUnread(page, spared >= MAX_SECOND_CHANCES ? 0 : wasProtected ? HITS : HIT)) this.#tree.join(page);
     }
   }
 

@@ -5,12 +5,12 @@
 
 import { GcFriendlySet, type Ts } from '../../base/index.ts';
 
-interface Reading {
+interface ActiveRead {
   readonly ts: Ts;
 }
 
 export class ActiveReads {
-  readonly #members = new GcFriendlySet<Reading>();
+  readonly #members = new GcFriendlySet<ActiveRead>();
   readonly #positions = new Set<() => Ts | undefined>();
 
   get size(): number {
@@ -19,7 +19,7 @@ export class ActiveReads {
 
   /** Registers a reader at `ts` until the returned function is called. Calling it again does nothing. */
   hold(ts: Ts): () => void {
-    const reading: Reading = { ts };
+    const reading: ActiveRead = { ts };
     this.#members.add(reading);
     return () => void this.#members.delete(reading);
   }

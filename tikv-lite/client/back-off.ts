@@ -57,10 +57,10 @@ const WAITS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly 
 };
 
 /** The minimum backoff once the shared retry budget is exhausted. */
-const SLOWED_MS = 250;
+const OVER_BUDGET_WAIT_MS = 250;
 
 /** The classes whose retries add load to stores that are already in trouble. */
-const BURDENS: ReadonlySet<BackOffClass> = new Set(['region-miss', 'store-unreachable', 'server-busy']);
+const BUDGETED_CLASSES: ReadonlySet<BackOffClass> = new Set(['region-miss', 'store-unreachable', 'server-busy']);
 
 export interface BackOffOptions {
   readonly timers: Timers;
@@ -79,8 +79,8 @@ export class BackOff {
   readonly #nextMs = new Map<BackOffClass, number>();
   #totalMs = 0;
   /** The total wait that busy stores have requested. */
-  #askedMs = 0;
-  #settledLocks = 0;
+  #serverRequestedMs = 0;
+  #resolvedLocks = 0;
 
   constructor(options: BackOffOptions) {
     this.#timers = options.timers;
@@ -91,7 +91,7 @@ export class BackOff {
 
   /** Called after the blocking locks were resolved. The retry is immediate unless new locks keep appearing. */
   afterSettledLocks(): Promise<void> | undefined {
-    return ++this.#settledLocks > MAX_EAGER_ATTEMPTS ? this.wait('lock', 'locks that keep reappearing') : undefined;
+    return ++this.#resolvedLocks > MAX_EAGER_ATTEMPTS ? this.wait('lock', 'locks that keep reappearing') : undefined;
   }
 
   /**
@@ -100,7 +100,9 @@ export class BackOff {
    */
   async wait(kind: BackOffClass, reason: string, askedMs = 0): Promise<void> {
     const isAsked = askedMs > 0;
-    const [waitedMs, limitMs] = isAsked ? [this.#askedMs, MAX_BUSY_BACK_OFF_MS] : [this.#totalMs, this.#limitMs];
+    const [waitedMs, limitMs] = isAsked
+      ? [this.#serverRequestedMs, MAX_BUSY_BACK_OFF_MS]
+      : [this.#totalMs, this.#limitMs];
     if (waitedMs >= limitMs)
       throw new TransactionError('unavailable', `gave up after waiting ${Math.round(waitedMs)} ms for ${reason}`);
     const { firstMs, longestMs } = WAITS[kind];
@@ -109,13 +111,13 @@ export class BackOff {
       this.#nextMs.set(kind, firstMs);
       return;
     }
-    const isSlowed = BURDENS.has(kind) && this.#budget?.take() === false;
-    const baseMs = isSlowed ? Math.max(longestMs, SLOWED_MS) : (this.#nextMs.get(kind) ?? firstMs);
+    const isSlowed = BUDGETED_CLASSES.has(kind) && this.#budget?.take() === false;
+    const baseMs = isSlowed ? Math.max(longestMs, OVER_BUDGET_WAIT_MS) : (this.#nextMs.get(kind) ?? firstMs);
     this.#nextMs.set(kind, Math.min(longestMs, baseMs * 2));
     const chance = this.#random?.float() ?? 1;
     const jitteredMs = baseMs / 2 + chance * (baseMs / 2);
     const delayMs = Math.max(isAsked ? askedMs + (chance * askedMs) / 2 : 0, jitteredMs);
-    if (isAsked) this.#askedMs += delayMs;
+    if (isAsked) this.#serverRequestedMs += delayMs;
     else this.#totalMs += delayMs;
     await pause(this.#timers, delayMs);
   }

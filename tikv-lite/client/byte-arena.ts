@@ -31,7 +31,7 @@ export class ByteArena {
   #spilled = 0;
   #memoryBytes = 0;
   /** The free space in the last block. */
-  #roomBytes = 0;
+  #freeBytes = 0;
   #window = NOTHING;
   #lastEnd = -1;
 
@@ -49,17 +49,17 @@ export class ByteArena {
     const blocks = this.#blocks;
     // A view of a much larger buffer would keep memory that the quota does not count.
     if (bytes.length >= BLOCK_BYTES && bytes.buffer.byteLength - bytes.length < BLOCK_BYTES) return this.#adopt(bytes);
-    if (bytes.length >= this.#roomBytes) this.#addBlock(bytes.length);
+    if (bytes.length >= this.#freeBytes) this.#addBlock(bytes.length);
     const block = blocks[blocks.length - 1]!;
     const at = block.usedBytes;
     block.bytes!.set(bytes, at);
     block.usedBytes += bytes.length;
-    this.#roomBytes -= bytes.length;
+    this.#freeBytes -= bytes.length;
     return (blocks.length - 1) * BLOCK_BYTES + at;
   }
 
   #adopt(bytes: Uint8Array): number {
-    this.#roomBytes = 0;
+    this.#freeBytes = 0;
     this.#spillOldest();
     this.#memoryBytes += bytes.length;
     return (this.#blocks.push({ bytes: asBuffer(bytes), usedBytes: bytes.length, fileOffset: -1 }) - 1) * BLOCK_BYTES;
@@ -67,12 +67,12 @@ export class ByteArena {
 
   /** An oversized value gets its own block, so every value starts at an offset below BLOCK_BYTES. */
   #addBlock(length: number): void {
-    this.#roomBytes = 0;
+    this.#freeBytes = 0;
     this.#spillOldest();
     const bytes = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, length));
     this.#blocks.push({ bytes, usedBytes: 0, fileOffset: -1 });
     this.#memoryBytes += bytes.length;
-    this.#roomBytes = bytes.length;
+    this.#freeBytes = bytes.length;
   }
 
   /** Returns shared bytes, which the caller must not modify. */

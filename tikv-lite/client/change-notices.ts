@@ -26,14 +26,14 @@ export type NoticeTopic =
 const RETRY_MS = 500;
 const REJECTED_RETRY_MS = 30_000;
 
-interface Follower {
+interface Subscriber {
   readonly topics: readonly string[];
   notified(): void;
 }
 
 export class ChangeNotices {
   readonly #pd: PdAdmin;
-  readonly #followers: Follower[] = [];
+  readonly #subscribers: Subscriber[] = [];
   readonly #longPolls: PeriodicTask;
   readonly #publishing: PeriodicTask;
   readonly #unpublished = new Set<NoticeTopic>();
@@ -83,14 +83,14 @@ export class ChangeNotices {
 
   /** Calls `notified` when one of the topics is published, when a notice may have been missed, and when `isLive` changes. */
   follow(topics: readonly NoticeTopic[], notified: () => void): void {
-    if (this.#followers.push({ topics, notified }) === 1) this.#longPolls.start();
+    if (this.#subscribers.push({ topics, notified }) === 1) this.#longPolls.start();
   }
 
   /** Makes one last attempt to publish what is pending, unless PD is known to be unreachable. */
   async close(): Promise<void> {
     this.#longPolls.close();
     this.#publishing.close();
-    if (this.#followers.length > 0 && this.#cursor === undefined) return;
+    if (this.#subscribers.length > 0 && this.#cursor === undefined) return;
     await this.#publishing.untilIdle();
     await this.#publishAll();
   }
@@ -103,7 +103,7 @@ export class ChangeNotices {
 
   /** Null stands for all topics. */
   #notify(published: readonly string[] | null): void {
-    for (const { topics, notified } of this.#followers)
+    for (const { topics, notified } of this.#subscribers)
       if (published === null || topics.some((topic) => published.includes(topic))) notified();
   }
 

@@ -28,8 +28,8 @@ import type { RegionRouter } from './region-router.ts';
 import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
-import { type IsWanted, settleLocksIn } from './settle-locks.ts';
-import { getLatestSlowly, SnapshotReader } from './snapshot.ts';
+import { type ShouldContinue, settleLocksIn } from './settle-locks.ts';
+import { getLatestWithRetries, SnapshotReader } from './snapshot.ts';
 import {
   type BulkWrite,
   type BulkWriteOptions,
@@ -76,7 +76,7 @@ export interface ClientParts {
 
 export class ClientStorage implements Storage {
   readonly #context: ClientContext;
-  readonly #garbage: SafePointLease;
+  readonly #safePointLease: SafePointLease;
   readonly garbage: GarbageCollector;
   readonly prepared: PreparedTransactions;
   #isClosed = false;
@@ -84,7 +84,7 @@ export class ClientStorage implements Storage {
   constructor(parts: ClientParts) {
     const { router, oracle, clock, timers, random, gc, authority, garbage = new SafePointLease() } = parts;
     const { isTikv = false } = parts;
-    this.#garbage = garbage;
+    this.#safePointLease = garbage;
     const resolver = new LockResolver({ router, oracle, timers, random });
     this.#context = {
       router,
@@ -165,15 +165,15 @@ export class ClientStorage implements Storage {
 
   getLatest(key: Key, check?: () => void): ValueOrPromise<Uint8Array | undefined> {
     const region = this.#context.router.locate(key);
-    if (isPromise(region)) return getLatestSlowly(this.#context, key, undefined, check);
+    if (isPromise(region)) return getLatestWithRetries(this.#context, key, undefined, check);
     let value: ValueOrPromise<Uint8Array | undefined | LockedRead>;
     try {
       value = region.getLatest(key);
     } catch (error) {
-      return getLatestSlowly(this.#context, key, { region, error }, check);
+      return getLatestWithRetries(this.#context, key, { region, error }, check);
     }
     if (value === undefined || value instanceof Uint8Array) return value;
-    return getLatestSlowly(this.#context, key, { region, value }, check);
+    return getLatestWithRetries(this.#context, key, { region, value }, check);
   }
 
   destroyRange(range: KeyRange): Promise<void> {
@@ -184,7 +184,7 @@ export class ClientStorage implements Storage {
    * Resolves the locks of finished or dead transactions that started at or below `upTo`, in the regions that are
    * reachable now. Returns the live transactions, each with the timestamp above which it will commit.
    */
-  settleLocks(range: KeyRange, upTo: Ts, isWanted?: IsWanted): Promise<readonly PushedTransaction[]> {
+  settleLocks(range: KeyRange, upTo: Ts, isWanted?: ShouldContinue): Promise<readonly PushedTransaction[]> {
     return settleLocksIn(this.#context, range, upTo, isWanted);
   }
 
@@ -198,7 +198,7 @@ export class ClientStorage implements Storage {
 
   /** Reads below this timestamp are rejected. */
   get safePoint(): Ts {
-    return this.#garbage.safePoint;
+    return this.#safePointLease.safePoint;
   }
 
   /** The number of open transactions and held snapshots. */

@@ -8,7 +8,7 @@ import {
   hasFeature,
   NEWEST_FEATURE_VERSION,
 } from '../../base/index.ts';
-import { askFeatures, type PdClient, storeVersions } from '../../pd/index.ts';
+import { fetchFeatures, type PdClient, storeVersions } from '../../pd/index.ts';
 import { regionFailure } from './failures.ts';
 
 export class ClusterFeatures implements ActiveFeatures {
@@ -39,7 +39,7 @@ export class ClusterFeatures implements ActiveFeatures {
       if (stores.length === 0) return;
       // An earlier PD does not know which of the baseline's features the stores have, so that is computed here.
       const supported = commonVersion(stores);
-      this.#version = supported > BASELINE_FEATURE_VERSION ? (await askFeatures(this.#pd)).activeVersion : supported;
+      this.#version = supported > BASELINE_FEATURE_VERSION ? (await fetchFeatures(this.#pd)).activeVersion : supported;
     } catch (error) {
       throw regionFailure(error);
     }

@@ -21,10 +21,10 @@ export class ClusterOracle implements TimestampOracle {
   /** Rejects with TransactionError 'unavailable' if PD stays unreachable. */
   getTs(): ValueOrPromise<Ts> {
     const ts = this.#pd.getTs();
-    return isPromise(ts) ? ts.catch((error: unknown) => this.#askAgain(error)) : ts;
+    return isPromise(ts) ? ts.catch((error: unknown) => this.#retry(error)) : ts;
   }
 
-  async #askAgain(first: unknown): Promise<Ts> {
+  async #retry(first: unknown): Promise<Ts> {
     const backOff = new BackOff({ timers: this.#timers, random: this.#random });
     let error = first;
     for (;;) {

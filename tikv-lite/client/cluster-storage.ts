@@ -73,13 +73,13 @@ export class ClusterStorage extends ClientStorage {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #random: Random;
-  readonly #garbage: SafePointLease;
+  readonly #safePointLease: SafePointLease;
   readonly #times: SafePointTimes;
   readonly #near: NearStores | undefined;
   readonly features: ClusterFeatures;
   readonly #polls: PeriodicTask;
   readonly #barrier: ReaderBarrier | undefined;
-  #asking: Promise<void> | undefined;
+  #safePointRequest: Promise<void> | undefined;
 
   constructor(options: ClusterStorageOptions) {
     const { pd, clock, timers, random, gc, safePointTimes = SAFE_POINT_TIMES } = options;
@@ -127,10 +127,10 @@ export class ClusterStorage extends ClientStorage {
     this.#clock = clock;
     this.#timers = timers;
     this.#random = random;
-    this.#garbage = garbage;
+    this.#safePointLease = garbage;
     this.#times = safePointTimes;
     const round = (): void => {
-      this.#asking ??= this.#askSafePoint();
+      this.#safePointRequest ??= this.#fetchSafePoint();
     };
     this.#polls = new PeriodicTask({ timers, intervalMs: safePointTimes.pollMs, round });
     this.#polls.start();
@@ -143,20 +143,20 @@ export class ClusterStorage extends ClientStorage {
   /** Also waits until the safe point is known, because every transaction begins here and must not read before that. */
   override currentTs(): ValueOrPromise<Ts> {
     const ts = super.currentTs();
-    if (this.#garbage.isKnown) return ts;
-    return Promise.all([ts, this.#untilSafePoint()]).then(([known]) => known);
+    if (this.#safePointLease.isKnown) return ts;
+    return Promise.all([ts, this.#waitForSafePoint()]).then(([known]) => known);
   }
 
   /**
    * Retries as long as a timestamp request does, because another PD may be taking over. Rejects with TransactionError
    * 'unavailable'.
    */
-  async #untilSafePoint(): Promise<void> {
+  async #waitForSafePoint(): Promise<void> {
     const backOff = new BackOff({ timers: this.#timers, random: this.#random });
     for (;;) {
-      this.#asking ??= this.#askSafePoint();
-      await this.#asking;
-      if (this.#garbage.isKnown) return;
+      this.#safePointRequest ??= this.#fetchSafePoint();
+      await this.#safePointRequest;
+      if (this.#safePointLease.isKnown) return;
       await backOff.wait('placement-driver', 'the safe point of garbage collection');
     }
   }
@@ -181,17 +181,17 @@ export class ClusterStorage extends ClientStorage {
    * Fetches the safe point and renews its lease. If PD does not respond, nothing changes. The stores' features are fetched
    * first, so that the first transaction knows them.
    */
-  async #askSafePoint(): Promise<void> {
+  async #fetchSafePoint(): Promise<void> {
     const askedAtMs = this.#clock.monotonicMs();
     try {
       if (!this.isTikv) await this.features.refresh();
       const { txnSafePoint } = await this.#pd.getGcState();
-      this.#garbage.advance(txnSafePoint);
-      this.#garbage.renew(askedAtMs + this.#times.leaseMs);
+      this.#safePointLease.advance(txnSafePoint);
+      this.#safePointLease.renew(askedAtMs + this.#times.leaseMs);
     } catch (error) {
       if (!(error instanceof PdError || error instanceof TransactionError)) throw error;
     } finally {
-      this.#asking = undefined;
+      this.#safePointRequest = undefined;
     }
   }
 }

@@ -12,8 +12,8 @@ import {
   type RegionWithLeader,
   type StoreCondition,
   type StoreDescriptor,
-  type StoreFigures,
   type StoreHeartbeat,
+  type TikvStoreStats,
 } from '../../pd/index.ts';
 import { regionKeyOf, regionRangeOf, userRangeOf } from '../raftstore/region-keys.ts';
 
@@ -32,7 +32,7 @@ export interface StoreStatus {
   /** The observed health of the store, independent of its administrative state. */
   readonly condition: StoreCondition;
   /** Set on TiKV, where the report and the regions do not tell the load of a store. */
-  readonly figures?: StoreFigures;
+  readonly figures?: TikvStoreStats;
 }
 
 export interface SplitResult {

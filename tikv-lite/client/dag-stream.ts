@@ -101,12 +101,12 @@ export class RegionDagStream implements DagStream {
     if (this.#local !== undefined) return chain(this.#local.next(), (batch) => this.#takeLocal(batch));
     if (task === undefined) {
       if (this.#rest.length === 0) return 'end';
-      return chain(this.#cutTask(), () => this.#nextPage());
+      return chain(this.#createNextTask(), () => this.#nextPage());
     }
-    const page = task.ahead ?? this.#ask(task);
+    const page = task.ahead ?? this.#requestPage(task);
     task.ahead = undefined;
     if (!isPromise(page)) return this.#take(task, page);
-    const ahead = this.#askAhead();
+    const ahead = this.#prefetch();
     // The prefetch may fail before the page arrives, or after the page has failed too.
     ahead.catch(reportIfBug);
     return page.then(async (late) => {
@@ -115,25 +115,25 @@ export class RegionDagStream implements DagStream {
     });
   }
 
-  #ask(task: Task): ValueOrPromise<DagPage> {
+  #requestPage(task: Task): ValueOrPromise<DagPage> {
     const { pageRows } = task;
     task.pageRows = Math.min(this.#maxPageRows, pageRows * 4);
     return this.#regions.page(task.ranges, pageRows);
   }
 
   /** Prefetches from the following regions. Their errors surface when their pages are consumed. */
-  async #askAhead(): Promise<void> {
-    while (this.#tasks.length < this.#concurrency && this.#rest.length > 0) await this.#cutTask();
+  async #prefetch(): Promise<void> {
+    while (this.#tasks.length < this.#concurrency && this.#rest.length > 0) await this.#createNextTask();
     for (const task of this.#tasks.slice(1, this.#concurrency)) {
       if (task.ahead !== undefined) continue;
-      const page = Promise.resolve(this.#ask(task));
+      const page = Promise.resolve(this.#requestPage(task));
       page.catch(reportIfBug);
       task.ahead = page;
     }
   }
 
   /** Creates a task from the leading ranges that belong to one region. */
-  #cutTask(): ValueOrPromise<void> {
+  #createNextTask(): ValueOrPromise<void> {
     const edge = this.#reverse ? this.#rest.at(-1) : this.#rest[0];
     if (edge === undefined) return undefined;
     return chain(this.#regions.locate(edge, this.#reverse), ({ range }) => {

@@ -15,7 +15,7 @@ import { MANAGED_TTL_MS } from './heart-beats.ts';
 import { settleLocks } from './settle-locks.ts';
 
 /** The locks of a dead transaction have expired long before this. */
-const LOCK_PATIENCE_MS = 3 * MANAGED_TTL_MS;
+const LOCK_TIMEOUT_MS = 3 * MANAGED_TTL_MS;
 
 export async function destroyRange(context: ClientContext, range: KeyRange): Promise<void> {
   let { start } = range;
@@ -40,7 +40,7 @@ export async function destroyRange(context: ClientContext, range: KeyRange): Pro
 
 /** Throws TransactionError 'unavailable' if a live transaction keeps its locks for too long. */
 async function untilUnlocked(context: ClientContext, region: RegionService, within: KeyRange): Promise<void> {
-  const backOff = newBackOff(context, LOCK_PATIENCE_MS);
+  const backOff = newBackOff(context, LOCK_TIMEOUT_MS);
   const now: Ts = await context.oracle.getTs();
   while (!(await settleLocks(region, context.resolver, now, { within })))
     await backOff.wait('lock', 'the locks in a range that is to be deleted');

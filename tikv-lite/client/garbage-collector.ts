@@ -62,7 +62,7 @@ export interface SafePointAuthority {
 }
 
 /** The total backoff for one region before it is left to the next round. */
-const REGION_PATIENCE_MS = 1000;
+const MAX_REGION_BACK_OFF_MS = 1000;
 
 export class GarbageCollector implements GarbageCollection {
   readonly #router: RegionRouter;
@@ -70,15 +70,15 @@ export class GarbageCollector implements GarbageCollection {
   readonly #resolver: LockResolver;
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
-  readonly #bound: SafePointLease;
+  readonly #safePointLease: SafePointLease;
   readonly #active: ActiveReads;
   readonly #options: GcOptions | undefined;
   readonly #retention: () => Promise<Retention>;
-  readonly #passesPrepared: boolean;
+  readonly #skipsPreparedXa: boolean;
   readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
   /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
-  readonly #rounds: PeriodicTask | undefined;
+  readonly #periodicTask: PeriodicTask | undefined;
   #round: Promise<unknown> | undefined;
   /** Ends a pause. */
   #wake: (() => void) | undefined;
@@ -98,21 +98,21 @@ export class GarbageCollector implements GarbageCollection {
     /** The stores allow the locks of prepared transactions to remain below the safe point. */
     readonly passesPrepared: boolean;
   }) {
-    this.#passesPrepared = parts.passesPrepared;
+    this.#skipsPreparedXa = parts.passesPrepared;
     this.#router = parts.router;
     this.#authority = parts.authority;
     this.#resolver = parts.resolver;
     this.#oracle = parts.oracle;
     this.#timers = parts.timers;
-    this.#bound = parts.bound;
+    this.#safePointLease = parts.bound;
     this.#active = parts.active;
     this.#options = parts.options;
     this.#retention = parts.retention;
     const { timers, options } = parts;
     if (options === undefined) return;
     const round = (): Promise<void> => this.#runRound();
-    this.#rounds = new PeriodicTask({ timers, intervalMs: options.intervalMs, round });
-    this.#rounds.start();
+    this.#periodicTask = new PeriodicTask({ timers, intervalMs: options.intervalMs, round });
+    this.#periodicTask.start();
   }
 
   holdAt(position: () => Ts | undefined): () => void {
@@ -133,7 +133,7 @@ export class GarbageCollector implements GarbageCollection {
     const { lifeMs, maxWaitMs } = await this.#retention();
     const now = await this.#oracle.getTs();
     const oldestAllowed = earlierTs(now, maxWaitMs);
-    const { safePoint } = this.#bound;
+    const { safePoint } = this.#safePointLease;
     // Readers that are too old or already rejected do not hold back the safe point.
     const reader = this.#active.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
     let needed = earlierTs(now, lifeMs);
@@ -158,19 +158,19 @@ export class GarbageCollector implements GarbageCollection {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#rounds?.close();
+    this.#periodicTask?.close();
     this.#wake?.();
     await this.#round;
   }
 
   async #collect(wanted: Ts): Promise<number> {
-    assert(wanted >= this.#bound.safePoint, 'the safe point never goes back');
+    assert(wanted >= this.#safePointLease.safePoint, 'the safe point never goes back');
     const authority = this.#authority;
     if (authority === undefined) {
-      this.#bound.advance(wanted);
+      this.#safePointLease.advance(wanted);
       // A full disk must not stop the round that frees it.
       await this.#options?.recordSafePoint?.(wanted).catch(reportIfBug);
-      if (!(await this.#settleAll(wanted))) return 0;
+      if (!(await this.#resolveAllLocks(wanted))) return 0;
       this.#collectedTs = wanted;
       let removed = 0;
       await this.#forEachRegion(async (region) => {
@@ -180,10 +180,10 @@ export class GarbageCollector implements GarbageCollection {
       return removed;
     }
     const safePoint = await authority.advanceTxnSafePoint(wanted);
-    this.#bound.advance(safePoint);
+    this.#safePointLease.advance(safePoint);
     await this.#pause(authority.graceMs);
     if (this.#isClosed) return 0;
-    if (await this.#settleAll(safePoint)) await authority.advanceGcSafePoint(safePoint);
+    if (await this.#resolveAllLocks(safePoint)) await authority.advanceGcSafePoint(safePoint);
     return 0;
   }
 
@@ -191,8 +191,8 @@ export class GarbageCollector implements GarbageCollection {
    * Resolves locks before any region is cleaned: an old version in one region may be the only proof that a lock in
    * another is committed.
    */
-  #settleAll(safePoint: Ts): Promise<boolean> {
-    const choice = { passesPrepared: this.#passesPrepared };
+  #resolveAllLocks(safePoint: Ts): Promise<boolean> {
+    const choice = { passesPrepared: this.#skipsPreparedXa };
     return this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint, choice));
   }
 
@@ -200,7 +200,7 @@ export class GarbageCollector implements GarbageCollection {
   async #forEachRegion(work: (region: RegionService) => Promise<boolean>): Promise<boolean> {
     let isComplete = true;
     let start: Key | undefined = MIN_KEY;
-    let backOff = new BackOff({ timers: this.#timers, limitMs: REGION_PATIENCE_MS });
+    let backOff = new BackOff({ timers: this.#timers, limitMs: MAX_REGION_BACK_OFF_MS });
     while (start !== undefined && !this.#isClosed) {
       const region: RegionService = await this.#router.locate(start);
       const { end } = region.range;
@@ -212,7 +212,7 @@ export class GarbageCollector implements GarbageCollection {
         if (await mayTryAgain(error, backOff)) continue;
         isComplete = false;
       }
-      backOff = new BackOff({ timers: this.#timers, limitMs: REGION_PATIENCE_MS });
+      backOff = new BackOff({ timers: this.#timers, limitMs: MAX_REGION_BACK_OFF_MS });
       start = end;
     }
     return isComplete && start === undefined;
@@ -232,7 +232,7 @@ export class GarbageCollector implements GarbageCollection {
 
   async #runRound(): Promise<void> {
     const wanted = await this.neededTs();
-    if (wanted > this.#bound.safePoint) await this.collect(wanted);
+    if (wanted > this.#safePointLease.safePoint) await this.collect(wanted);
     else await this.#callListeners();
   }
 

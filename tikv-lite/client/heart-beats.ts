@@ -23,7 +23,7 @@ export const MANAGED_TTL_MS = 20_000;
  */
 export const NODE_TTL_MS = 6000;
 /** The keep-alive interval. Stores release the locks of a client that has been silent for several seconds. */
-const TELL_MS = 1000;
+const KEEPALIVE_INTERVAL_MS = 1000;
 /** Heartbeats are sent every half TTL, or earlier so that this much of the TTL remains for a late one. */
 const MIN_SLACK_MS = 4000;
 
@@ -43,21 +43,21 @@ export class HeartBeats {
   readonly #ticksPerBeat: number;
   readonly #timers: Timers;
   readonly #members = new GcFriendlySet<HeartBeatSender>();
-  readonly #tellAlive: () => boolean;
+  readonly #sendKeepalive: () => boolean;
   #timer: TimerHandle | undefined;
   #ticks = 0;
 
   /** See `StoreClient.tellAlive`. */
   constructor(timers: Timers, tellAlive: () => boolean = () => false, lockTtlMs = MANAGED_TTL_MS) {
     this.lockTtlMs = lockTtlMs;
-    this.#ticksPerBeat = Math.min(lockTtlMs / 2, lockTtlMs - MIN_SLACK_MS) / TELL_MS;
+    this.#ticksPerBeat = Math.min(lockTtlMs / 2, lockTtlMs - MIN_SLACK_MS) / KEEPALIVE_INTERVAL_MS;
     this.#timers = timers;
-    this.#tellAlive = tellAlive;
+    this.#sendKeepalive = tellAlive;
   }
 
   add(member: HeartBeatSender): void {
     this.#members.add(member);
-    this.#timer ??= this.#timers.after(TELL_MS, () => this.#tick());
+    this.#timer ??= this.#timers.after(KEEPALIVE_INTERVAL_MS, () => this.#tick());
   }
 
   delete(member: HeartBeatSender): void {
@@ -72,11 +72,11 @@ export class HeartBeats {
 
   #tick(): void {
     this.#timer = undefined;
-    const broke = this.#tellAlive();
+    const broke = this.#sendKeepalive();
     if (++this.#ticks % this.#ticksPerBeat === 0 || broke) {
       for (const member of this.#members) member.heartBeat().catch(reportIfBug);
     }
-    if (this.#members.size > 0) this.#timer = this.#timers.after(TELL_MS, () => this.#tick());
+    if (this.#members.size > 0) this.#timer = this.#timers.after(KEEPALIVE_INTERVAL_MS, () => this.#tick());
   }
 }
 

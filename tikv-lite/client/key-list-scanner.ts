@@ -13,7 +13,7 @@ type BatchReader = Pick<Reader, 'batchGet'>;
 export class KeyQueue {
   #keys: readonly Key[] = [];
   #at = 0;
-  #fitting = Number.POSITIVE_INFINITY;
+  #maxBatchKeys = Number.POSITIVE_INFINITY;
 
   get isEmpty(): boolean {
     return this.#at >= this.#keys.length;
@@ -32,15 +32,15 @@ export class KeyQueue {
 
   /** Removes at least one key, and returns the pairs of the removed keys that exist, in order. */
   read(reader: BatchReader): ValueOrPromise<readonly KvPair[]> {
-    const isAll = this.#at === 0 && this.#keys.length <= this.#fitting;
-    const keys = isAll ? this.#keys : this.#keys.slice(this.#at, this.#at + this.#fitting);
+    const isAll = this.#at === 0 && this.#keys.length <= this.#maxBatchKeys;
+    const keys = isAll ? this.#keys : this.#keys.slice(this.#at, this.#at + this.#maxBatchKeys);
     const found = reader.batchGet(keys, MAX_BATCH_BYTES);
     if (!isPromise(found)) return this.#take(keys, found);
     return found.then(
       (late) => this.#take(keys, late),
       (error: unknown) => {
         if (!(error instanceof BatchTooLargeError)) throw error;
-        this.#fitting = fittingKeys(error.bytesPerKey, keys.length >> 1);
+        this.#maxBatchKeys = fittingKeys(error.bytesPerKey, keys.length >> 1);
         return this.read(reader);
       },
     );
@@ -56,7 +56,7 @@ export class KeyQueue {
       bytes += value.length;
     }
     this.#at += keys.length;
-    if (keys.length === this.#fitting) this.#fitting = fittingKeys(bytes / keys.length, 2 * keys.length);
+    if (keys.length === this.#maxBatchKeys) this.#maxBatchKeys = fittingKeys(bytes / keys.length, 2 * keys.length);
     return pairs;
   }
 }

@@ -72,13 +72,13 @@ class RangesSource implements PairSource {
       if (range === undefined) return [];
       this.#scanner ??= this.#reader.scan(range, { reverse: this.#reverse });
       const pairs = this.#scanner.next(maxPairs);
-      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#turn(maxPairs)));
+      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#nextRange(maxPairs)));
       if (pairs.length > 0) return pairs;
       this.close();
     }
   }
 
-  #turn(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+  #nextRange(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     this.close();
     return this.next(maxPairs);
   }

@@ -36,19 +36,19 @@ export type Resolution =
   | 'wait';
 
 /** The number of transaction outcomes that are cached. */
-const MAX_REMEMBERED = 2048;
+const MAX_CACHED_TRANSACTIONS = 2048;
 const MAX_PREPARED = 4096;
 /**
  * Each push is a Raft write. A read that has met this many prepared transactions is probably a scan that will meet the
  * others too, so they are all pushed concurrently.
  */
-const PUSHED_SINGLY = 3;
-const PUSHED_AT_ONCE = 128;
+const MAX_SINGLE_PUSHES = 3;
+const PUSH_BATCH_SIZE = 128;
 /** For transactions of at least this size the following locks are cleared too, because a scan would meet them next. */
 export const LITE_TXN_KEYS = 16;
-export const CLEARED_TOGETHER = 256;
+export const RESOLVE_BATCH_KEYS = 256;
 /** The total backoff for the primary's region, after which the caller checks its lock again. */
-const PATIENCE_MS = 2000;
+const MAX_BACK_OFF_MS = 2000;
 
 type Decision = { readonly commitTs: Ts };
 
@@ -57,11 +57,11 @@ export class LockResolver {
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
   readonly #random: Random | undefined;
-  readonly #decided = new LruCache<Ts, Decision>(MAX_REMEMBERED);
+  readonly #decided = new LruCache<Ts, Decision>(MAX_CACHED_TRANSACTIONS);
   /** The primary locks of the prepared transactions that were met, as they were last seen. */
   readonly #prepared = new LruCache<Ts, LockInfo>(MAX_PREPARED);
   /** For recent read timestamps, the number of prepared transactions that had to be pushed above them. */
-  readonly #pushes = new LruCache<Ts, number>(MAX_REMEMBERED);
+  readonly #pushes = new LruCache<Ts, number>(MAX_CACHED_TRANSACTIONS);
 
   constructor(parts: {
     readonly router: RegionRouter;
@@ -97,29 +97,29 @@ export class LockResolver {
       return 'resolved';
     }
     const isRead = callerTs !== NO_TS && callerTs !== MAX_TS;
-    if (isRead && this.isPrepared(lock.startTs) && (await this.#isAbove(lock.startTs, callerTs))) return 'bypass';
-    return this.#ask(lock, callerTs, false);
+    if (isRead && this.isPrepared(lock.startTs) && (await this.#commitsAfter(lock.startTs, callerTs))) return 'bypass';
+    return this.#checkTxnStatus(lock, callerTs, false);
   }
 
   /** Returns whether a prepared transaction is known to commit above `readTs`, if it commits at all. */
-  async #isAbove(startTs: Ts, readTs: Ts): Promise<boolean> {
+  async #commitsAfter(startTs: Ts, readTs: Ts): Promise<boolean> {
     const isKnown = (): boolean => (this.#prepared.get(startTs)?.minCommitTs ?? NO_TS) > readTs;
     if (isKnown()) return true;
     const pushes = (this.#pushes.get(readTs) ?? 0) + 1;
     this.#pushes.set(readTs, pushes);
-    if (pushes !== PUSHED_SINGLY + 1) return false;
+    if (pushes !== MAX_SINGLE_PUSHES + 1) return false;
     const behind = [...this.#prepared.entries.values()].filter(({ minCommitTs }) => minCommitTs <= readTs);
     // A failure is left to the read that meets that transaction.
-    await inParallel(behind, PUSHED_AT_ONCE, async (primary) => {
-      const resolution = await this.#ask(primary, readTs, false).catch(reportIfBug);
+    await inParallel(behind, PUSH_BATCH_SIZE, async (primary) => {
+      const resolution = await this.#checkTxnStatus(primary, readTs, false).catch(reportIfBug);
       if (resolution !== 'bypass') this.#prepared.delete(primary.startTs);
     });
     return isKnown();
   }
 
-  async #ask(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Resolution> {
+  async #checkTxnStatus(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Resolution> {
     const currentTs = await this.#oracle.getTs();
-    const reply = await this.#at(lock.primary, (region) =>
+    const reply = await this.#withRegionOf(lock.primary, (region) =>
       region.checkTxnStatus({
         primary: lock.primary,
         lockTs: lock.startTs,
@@ -136,17 +136,17 @@ export class LockResolver {
       if (reply.error.kind === 'primary-mismatch') return this.#strayLock(lock, currentTs);
       throw keyFailure(reply.error);
     }
-    return this.#carryOut(lock, reply.status, currentTs, callerTs);
+    return this.#applyTxnStatus(lock, reply.status, currentTs, callerTs);
   }
 
-  async #carryOut(lock: LockInfo, status: TxnStatus, currentTs: Ts, callerTs: Ts): Promise<Resolution> {
+  async #applyTxnStatus(lock: LockInfo, status: TxnStatus, currentTs: Ts, callerTs: Ts): Promise<Resolution> {
     switch (status.kind) {
       case 'committed':
-        this.#remember(lock.startTs, status.commitTs);
+        this.#cacheDecision(lock.startTs, status.commitTs);
         await this.#clear(lock, status.commitTs);
         return 'resolved';
       case 'rolled-back':
-        this.#remember(lock.startTs, NO_TS);
+        this.#cacheDecision(lock.startTs, NO_TS);
         await this.#clear(lock, NO_TS);
         return 'resolved';
       case 'nothing':
@@ -179,11 +179,11 @@ export class LockResolver {
         break;
       }
       for (const secondary of status.locks) {
-        if (secondary.secondaries === undefined) return this.#ask(lock, callerTs, true);
+        if (secondary.secondaries === undefined) return this.#checkTxnStatus(lock, callerTs, true);
         if (secondary.minCommitTs > commitTs) commitTs = secondary.minCommitTs;
       }
     }
-    this.#remember(lock.startTs, commitTs);
+    this.#cacheDecision(lock.startTs, commitTs);
     for (const [region, keys] of await groupByRegion(this.#router, [primary.key, ...secondaries])) {
       const done = await this.#call(region, () => region.resolveLock({ keys, startTs: lock.startTs, commitTs }));
       if (done.kind === 'failed') throw keyFailure(done.error);
@@ -206,7 +206,7 @@ export class LockResolver {
     const keys = new Set([lock.key]);
     if (lock.txnSize >= LITE_TXN_KEYS) {
       const range = { start: lock.key, end: region.range.end };
-      const next = await this.#call(region, () => region.scanLocks(range, CLEARED_TOGETHER, startTs, startTs, true));
+      const next = await this.#call(region, () => region.scanLocks(range, RESOLVE_BATCH_KEYS, startTs, startTs, true));
       for (const other of next) if (other.startTs === startTs && other.kind !== 'pessimistic') keys.add(other.key);
     }
     const done = await this.#call(region, () => region.resolveLock({ keys: [...keys], startTs, commitTs }));
@@ -215,14 +215,14 @@ export class LockResolver {
 
   async #dropPessimistic(lock: LockInfo): Promise<void> {
     const { startTs } = lock;
-    await this.#at(lock.key, (region) =>
+    await this.#withRegionOf(lock.key, (region) =>
       region.pessimisticRollback({ keys: [lock.key], startTs, forUpdateTs: MAX_TS }),
     );
   }
 
   /** Calls the region of a key, retrying for a limited time. */
-  async #at<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
-    const backOff = new BackOff({ timers: this.#timers, random: this.#random, limitMs: PATIENCE_MS });
+  async #withRegionOf<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
+    const backOff = new BackOff({ timers: this.#timers, random: this.#random, limitMs: MAX_BACK_OFF_MS });
     for (;;) {
       const region = await this.#router.locate(key);
       try {
@@ -245,7 +245,7 @@ export class LockResolver {
     }
   }
 
-  #remember(startTs: Ts, commitTs: Ts): void {
+  #cacheDecision(startTs: Ts, commitTs: Ts): void {
     this.#prepared.delete(startTs);
     this.#decided.set(startTs, { commitTs });
   }

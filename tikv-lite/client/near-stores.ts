@@ -9,15 +9,15 @@ const LOOKUP_MS = 10_000;
 export class NearStores {
   readonly #pd: PdClient;
   readonly #zone: string;
-  readonly #rounds: PeriodicTask;
+  readonly #refreshTask: PeriodicTask;
   #near: ReadonlySet<StoreId> = new Set();
 
   constructor(pd: PdClient, timers: Timers, zone: string) {
     this.#pd = pd;
     this.#zone = zone;
     // If PD does not respond, the previous set is kept.
-    this.#rounds = new PeriodicTask({ timers, intervalMs: LOOKUP_MS, round: () => this.#look() });
-    this.#rounds.startNow();
+    this.#refreshTask = new PeriodicTask({ timers, intervalMs: LOOKUP_MS, round: () => this.#refresh() });
+    this.#refreshTask.startNow();
   }
 
   has(storeId: StoreId): boolean {
@@ -25,10 +25,10 @@ export class NearStores {
   }
 
   close(): void {
-    this.#rounds.close();
+    this.#refreshTask.close();
   }
 
-  async #look(): Promise<void> {
+  async #refresh(): Promise<void> {
     const stores = await this.#pd.getAllStores();
     const isHere = stores.filter(({ labels }) =>
       labels.some(({ key, value }) => key === ZONE_LABEL && value === this.#zone),

@@ -62,8 +62,8 @@ function asReply(error: unknown, { regionId }: RequestContext): unknown {
 export class NodeStores implements StoreClient {
   /** The numbers of calls since the start. */
   readonly calls = { local: 0, remote: 0 };
-  readonly #own: OwnStore;
-  readonly #others: StoreClient;
+  readonly #localStore: OwnStore;
+  readonly #remoteStores: StoreClient;
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #pending = new GcFriendlySet<PendingCall>();
@@ -74,8 +74,8 @@ export class NodeStores implements StoreClient {
   #previous = this.#current;
 
   constructor({ own, stores, clock, timers }: NodeStoresOptions) {
-    this.#own = own;
-    this.#others = stores;
+    this.#localStore = own;
+    this.#remoteStores = stores;
     this.#clock = clock;
     this.#timers = timers;
   }
@@ -87,10 +87,11 @@ export class NodeStores implements StoreClient {
     args: RegionArguments<M>,
     limits?: CallLimits,
   ): ValueOrPromise<RegionReply<M>> {
-    if (context.replicaRead !== true && context.staleRead !== true) this.#own.activity?.noteDemand(context.regionId);
-    if (storeId !== this.#own.storeId) {
+    if (context.replicaRead !== true && context.staleRead !== true)
+      this.#localStore.activity?.noteDemand(context.regionId);
+    if (storeId !== this.#localStore.storeId) {
       this.calls.remote++;
-      return this.#others.call(storeId, context, method, args, limits);
+      return this.#remoteStores.call(storeId, context, method, args, limits);
     }
     this.calls.local++;
     const nowMs = this.#clock.monotonicMs();
@@ -99,8 +100,8 @@ export class NodeStores implements StoreClient {
     try {
       reply =
         nowMs > this.#yieldsAfterMs
-          ? yieldNow(this.#timers).then(() => this.#own.call(context, method, args))
-          : this.#own.call(context, method, args);
+          ? yieldNow(this.#timers).then(() => this.#localStore.call(context, method, args))
+          : this.#localStore.call(context, method, args);
     } catch (error) {
       return Promise.reject(asReply(error, context));
     }
@@ -109,10 +110,10 @@ export class NodeStores implements StoreClient {
   }
 
   shortcutsOf(context: RequestContext): RegionShortcuts | undefined {
-    const shortcuts = this.#own.serving(context)?.shortcuts;
+    const shortcuts = this.#localStore.serving(context)?.shortcuts;
     if (shortcuts === undefined) return undefined;
     this.calls.local++;
-    this.#own.activity?.noteDemand(context.regionId);
+    this.#localStore.activity?.noteDemand(context.regionId);
     return shortcuts;
   }
 
@@ -128,7 +129,7 @@ export class NodeStores implements StoreClient {
   }
 
   isReachable(storeId: StoreId): boolean {
-    return storeId === this.#own.storeId || this.#others.isReachable?.(storeId) === true;
+    return storeId === this.#localStore.storeId || this.#remoteStores.isReachable?.(storeId) === true;
   }
 
   /** Does not close the client for the other stores. */
@@ -168,7 +169,7 @@ export class NodeStores implements StoreClient {
   }
 
   #expire(nowMs: number): void {
-    const { storeId } = this.#own;
+    const { storeId } = this.#localStore;
     for (const call of [...this.#pending].filter(({ deadlineMs }) => deadlineMs <= nowMs)) {
       this.#pending.delete(call);
       call.reject(new StoreUnreachableError(storeId, `store ${storeId} of this node did not respond in time`, true));

@@ -14,7 +14,7 @@ const TABLE_BITS = 8;
 const TABLES = 1 << TABLE_BITS;
 const FIRST_SLOTS = 512;
 /** The tombstone of a removed key: probing continues past it. */
-const GONE = -2;
+const DELETED_SLOT = -2;
 /** The average hash table space per key. */
 const SLOT_BYTES_PER_KEY = 12;
 
@@ -49,7 +49,7 @@ export class PackedKeys {
     if (slots[slot] !== NO_KEY) return slots[slot]!;
     slots[slot] = this.count;
     if (2 * ++this.#usedSlots[table]! > slots.length) this.#grow(table);
-    if ((++open.count & (IN_BLOCK >> 1)) === 0) this.#tidy();
+    if ((++open.count & (IN_BLOCK >> 1)) === 0) this.#sortPreviousBlock();
     return this.count++;
   }
 
@@ -82,7 +82,7 @@ export class PackedKeys {
     while (this.count > count) {
       const hash = this.#hashOf(--this.count);
       const slots = this.#tables[hash & (TABLES - 1)]!;
-      slots[slotWith(slots, hash, this.count)] = GONE;
+      slots[slotWith(slots, hash, this.count)] = DELETED_SLOT;
     }
     while (this.#blocks.length > (count >> BLOCK_BITS) + 1) {
       this.#blocks.pop();
@@ -96,7 +96,7 @@ export class PackedKeys {
    * Sorts a block when the next one is half full. The first block is filled in one event-loop iteration, which is long
    * enough without a sort.
    */
-  #tidy(): void {
+  #sortPreviousBlock(): void {
     if (this.#open.count < BLOCK_KEYS) {
       this.#blocks.at(-2)?.inOrder();
       return;
@@ -118,7 +118,7 @@ export class PackedKeys {
     for (let slot = (hash >> TABLE_BITS) & mask; ; slot = (slot + 1) & mask) {
       const number = slots[slot]!;
       if (number === NO_KEY) return slot;
-      if (number === GONE) continue;
+      if (number === DELETED_SLOT) continue;
       const block = this.#blocks[number >> BLOCK_BITS]!;
       const at = number & IN_BLOCK;
       if (block.hashes[at] === hash && compareKeys(block, at, open, open.count) === 0) return slot;

@@ -24,7 +24,7 @@ import { type ClientContext, newBackOff } from './client-context.ts';
 import { lockingKeys, type ManyMutations } from './commit/mutations.ts';
 import { isRetryable, keyFailure, regionFailure, waitAfter } from './failures.ts';
 import { MANAGED_TTL_MS } from './heart-beats.ts';
-import { CLEARED_TOGETHER } from './lock-resolver.ts';
+import { RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
 
 /** Keys that share this many bytes get one range. It is the prefix of a table's rows, or of its indexes. */
@@ -73,7 +73,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     if (known !== undefined) return known;
     if (lastWrite !== undefined) await this.#prewrite(locks, lastWrite);
     for (;;) {
-      const done = await this.#at(primary, async (region) => {
+      const done = await this.#withRegionOf(primary, async (region) => {
         // Skip one timestamp, which a store may have chosen for another writer of a key that was not locked.
         await oracle.getTs();
         return region.commit({ keys: [primary], startTs, commitTs: await oracle.getTs() });
@@ -87,7 +87,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
   }
 
   async rollBack({ primary, startTs }: PreparedLocks): Promise<void> {
-    const done = await this.#at(primary, (region) => region.batchRollback({ keys: [primary], startTs }));
+    const done = await this.#withRegionOf(primary, (region) => region.batchRollback({ keys: [primary], startTs }));
     if (done.kind === 'failed') throw keyFailure(done.error);
   }
 
@@ -95,7 +95,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     for (const { start, end } of ranges) {
       for (let from: Key | undefined = start; from !== undefined; ) {
         const rest: KeyRange = { start: from, end };
-        from = await this.#at(from, (region) => this.#releasePage(region, rest, startTs, commitTs));
+        from = await this.#withRegionOf(from, (region) => this.#releasePage(region, rest, startTs, commitTs));
       }
     }
   }
@@ -105,14 +105,14 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     const regionEnd = region.range.end;
     const goesOn = regionEnd !== undefined && (rest.end === undefined || regionEnd < rest.end);
     const part = goesOn ? { start: rest.start, end: regionEnd } : rest;
-    const page = await region.scanLocks(part, CLEARED_TOGETHER, startTs, startTs, true);
+    const page = await region.scanLocks(part, RESOLVE_BATCH_KEYS, startTs, startTs, true);
     // TiKV also returns the locks of older transactions.
     const keys = page.filter((lock) => lock.startTs === startTs && lock.kind !== 'pessimistic').map(({ key }) => key);
     if (keys.length > 0) {
       const done = await region.resolveLock({ keys, startTs, commitTs });
       if (done.kind === 'failed') throw keyFailure(done.error);
     }
-    const last = page[CLEARED_TOGETHER - 1];
+    const last = page[RESOLVE_BATCH_KEYS - 1];
     if (last === undefined) return goesOn ? regionEnd : undefined;
     await yieldNow(this.#context.timers);
     const next = nextKey(last.key);
@@ -121,7 +121,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
 
   /** Returns the commit_ts, undefined while the primary is locked, or NO_TS if there is neither a lock nor a commit. */
   async #outcome({ primary, startTs }: PreparedLocks): Promise<Ts | undefined> {
-    const reply = await this.#at(primary, (region) =>
+    const reply = await this.#withRegionOf(primary, (region) =>
       region.checkTxnStatus({
         primary,
         lockTs: startTs,
@@ -140,7 +140,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
 
   /** Adds a secondary key. This is safe because every process that commits the primary has prewritten it before. */
   async #prewrite({ primary, startTs, keyCount }: PreparedLocks, { key, value }: KvPair): Promise<void> {
-    const reply = await this.#at(key, (region) =>
+    const reply = await this.#withRegionOf(key, (region) =>
       region.prewrite({
         mutations: [{ op: 'put', key, value }],
         primary,
@@ -159,7 +159,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
   }
 
   /** Runs an idempotent step on the region of a key, and retries after region errors. Throws TransactionError. */
-  async #at<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
+  async #withRegionOf<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
     const { router } = this.#context;
     const backOff = newBackOff(this.#context, MAX_COMMIT_BACK_OFF_MS);
     for (;;) {

@@ -43,7 +43,7 @@ const MAX_REGIONS = 100_000;
 /** The number of regions fetched at once, because the following regions are likely to be needed next. */
 const REGIONS_PER_LOOKUP = 64;
 /** How long an unresponsive store is avoided, unless it is known to be reachable earlier. */
-const SUSPICION_MS = 5000;
+const SUSPECT_STORE_MS = 5000;
 
 export interface RegionCacheOptions {
   readonly pd: PdClient;
@@ -103,31 +103,31 @@ export class RegionCache implements KnownRegions {
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {
-    return this.#cached(key) ?? optional(this.#locateSlowly(key));
+    return this.#cached(key) ?? optional(this.#locateViaPd(key));
   }
 
   failed(region: RegionService, error: unknown): void {
     if (!(region instanceof RemoteRegion)) return;
     this.#options.causes?.regionFailed(region.region, error);
     if (error instanceof StoreUnreachableError) {
-      this.#suspects.set(error.storeId, this.#options.clock.monotonicMs() + SUSPICION_MS);
+      this.#suspects.set(error.storeId, this.#options.clock.monotonicMs() + SUSPECT_STORE_MS);
       if (region.leader.storeId !== error.storeId) return;
-      if (!region.tryNextPeer()) this.#forget(region);
+      if (!region.tryNextPeer()) this.#invalidate(region);
       return;
     }
-    if (error instanceof RegionError) this.#learn(region, error);
+    if (error instanceof RegionError) this.#updateFromError(region, error);
   }
 
-  #learn(region: RemoteRegion, error: RegionError): void {
+  #updateFromError(region: RemoteRegion, error: RegionError): void {
     const { leader, currentRegions = [] } = error.details;
     switch (error.kind) {
       case 'not-leader': {
         const isKnown = leader === undefined ? region.tryNextPeer() : region.led(leader);
-        if (!isKnown) this.#forget(region);
+        if (!isKnown) this.#invalidate(region);
         return;
       }
       case 'epoch-not-match':
-        this.#forget(region);
+        this.#invalidate(region);
         for (const current of currentRegions) {
           if (!this.#knows(current)) this.#add({ region: current, leader: sameStore(current, region) });
         }
@@ -136,7 +136,7 @@ export class RegionCache implements KnownRegions {
       case 'key-not-in-region':
       case 'store-not-match':
       case 'mismatch-peer-id':
-        this.#forget(region);
+        this.#invalidate(region);
         return;
       default:
         return;
@@ -184,13 +184,13 @@ export class RegionCache implements KnownRegions {
    * Sends one PD request at a time; waiting callers check the cache again when it completes. A caller backs off if its
    * own request found nothing, or if PD failed.
    */
-  async #locateSlowly(key: Key): Promise<RegionService> {
+  async #locateViaPd(key: Key): Promise<RegionService> {
     const { timers, random } = this.#options;
     const backOff = new BackOff({ timers, random });
     for (;;) {
       let isInVain = this.#lookup === undefined;
       if (this.#lookup === undefined) {
-        this.#lookup = this.#askFor(key).finally(() => {
+        this.#lookup = this.#fetchFromPd(key).finally(() => {
           this.#lookup = undefined;
         });
       }
@@ -209,7 +209,7 @@ export class RegionCache implements KnownRegions {
     }
   }
 
-  async #askFor(key: Key): Promise<void> {
+  async #fetchFromPd(key: Key): Promise<void> {
     const { pd } = this.#options;
     const start = regionKeyOf(key);
     for (const found of await pd.scanRegions({ start }, REGIONS_PER_LOOKUP)) this.#add(found);
@@ -223,7 +223,7 @@ export class RegionCache implements KnownRegions {
     const { stores, clock, random } = this.#options;
     const range = userRangeOf(region.range);
     if (range.end !== undefined && range.end <= range.start) return;
-    if (!this.#makeRoom(range, region)) return;
+    if (!this.#evictOverlapping(range, region)) return;
     const service = new RemoteRegion({ stores, region, range, leader });
     const expiresAtMs = clock.monotonicMs() + TIME_TO_LIVE_MS * (1 + random.float());
     this.#byStart.set(range.start, { service, expiresAtMs });
@@ -236,7 +236,7 @@ export class RegionCache implements KnownRegions {
   }
 
   /** Drops the entries that `region` supersedes. Returns false if a newer region overlaps its range. */
-  #makeRoom(range: KeyRange, region: Region): boolean {
+  #evictOverlapping(range: KeyRange, region: Region): boolean {
     const inTheWay: [Key, CachedRegion][] = [];
     const before = this.#byStart.getPairOrNextLower(range.start);
     if (before !== undefined && endOf(before[1].service.range) > range.start) inTheWay.push(before);
@@ -249,7 +249,7 @@ export class RegionCache implements KnownRegions {
     return true;
   }
 
-  #forget(region: RemoteRegion): void {
+  #invalidate(region: RemoteRegion): void {
     const { start } = region.range;
     if (this.#byStart.get(start)?.service === region) this.#delete(start);
   }

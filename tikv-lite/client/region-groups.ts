@@ -14,8 +14,8 @@ const MAX_GROUP_BYTES = 512 << 10;
 export const PARALLEL_REGIONS = 8;
 
 /** The batch size for large key sets: one log entry locally, or several concurrent requests over the network. */
-const LOCAL_PIECE_KEYS = 128;
-const REMOTE_PIECE_KEYS = MAX_GROUP_KEYS * PARALLEL_REGIONS;
+const LOCAL_BATCH_KEYS = 128;
+const REMOTE_BATCH_KEYS = MAX_GROUP_KEYS * PARALLEL_REGIONS;
 
 export type RegionGroup = readonly [RegionService, readonly Key[]];
 
@@ -43,7 +43,7 @@ export async function inKeyBatches(
   keys: readonly Key[],
   work: (piece: readonly Key[]) => Promise<void>,
 ): Promise<void> {
-  const size = router.isRemote ? REMOTE_PIECE_KEYS : LOCAL_PIECE_KEYS;
+  const size = router.isRemote ? REMOTE_BATCH_KEYS : LOCAL_BATCH_KEYS;
   if (keys.length <= size) return work(keys);
   for (let at = 0; at < keys.length; at += size) {
     await work(keys.slice(at, at + size));

@@ -93,10 +93,10 @@ export class RemoteRegion implements RegionService {
     const { regionId, epoch } = this.region;
     const peer = this.#leader;
     const reply = this.#stores.call(peer.storeId, { regionId, epoch, peer }, method, args, { timeoutMs });
-    return isPromise(reply) ? reply.then((late) => this.#answered(late)) : this.#answered(reply);
+    return isPromise(reply) ? reply.then((late) => this.#onReply(late)) : this.#onReply(reply);
   }
 
-  #answered<T>(reply: T): T {
+  #onReply<T>(reply: T): T {
     this.#tried = 0;
     return reply;
   }

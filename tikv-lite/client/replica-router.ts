@@ -37,7 +37,7 @@ export interface ReplicaRouterOptions {
 }
 
 /** Once this many regions of a snapshot have fallen back to their leaders, all regions do. */
-const MAX_FALLEN = 4096;
+const MAX_LEADER_FALLBACKS = 4096;
 
 export class ReplicaRouter implements RegionRouter {
   readonly isRemote = true;
@@ -46,7 +46,7 @@ export class ReplicaRouter implements RegionRouter {
   /** For each region, a stub that is bound to the chosen replica. */
   readonly #views = new WeakMap<RegionService, RegionService>();
   /** Regions whose replica failed once. */
-  readonly #fallen = new Set<RegionId>();
+  readonly #leaderFallbacks = new Set<RegionId>();
   readonly #origins = new WeakMap<RegionService, RemoteRegion>();
 
   constructor(options: ReplicaRouterOptions) {
@@ -64,13 +64,13 @@ export class ReplicaRouter implements RegionRouter {
       known.failed(view, error);
       return;
     }
-    this.#fallen.add(region.region.regionId);
-    if (error instanceof StoreUnreachableError || isNews(error, region)) known.failed(region, error);
+    this.#leaderFallbacks.add(region.region.regionId);
+    if (error instanceof StoreUnreachableError || hasNewerRegionInfo(error, region)) known.failed(region, error);
   }
 
   #viewOf(region: RegionService): RegionService {
-    if (!(region instanceof RemoteRegion) || this.#fallen.has(region.region.regionId)) return region;
-    if (this.#fallen.size >= MAX_FALLEN) return region;
+    if (!(region instanceof RemoteRegion) || this.#leaderFallbacks.has(region.region.regionId)) return region;
+    if (this.#leaderFallbacks.size >= MAX_LEADER_FALLBACKS) return region;
     const known = this.#views.get(region);
     if (known !== undefined) return known;
     const peer = this.#choose(region);
@@ -122,7 +122,7 @@ export class ReplicaRouter implements RegionRouter {
 }
 
 /** Returns whether the error shows that the cached region is stale. A lagging replica may know less than the client. */
-function isNews(error: unknown, { region }: RemoteRegion): boolean {
+function hasNewerRegionInfo(error: unknown, { region }: RemoteRegion): boolean {
   if (!(error instanceof RegionError)) return false;
   switch (error.kind) {
     case 'epoch-not-match':

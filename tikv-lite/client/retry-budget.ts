@@ -7,12 +7,12 @@
 
 import type { Clock } from '../../base/index.ts';
 
-const PER_SECOND = 500;
-const MOST_AT_ONCE = 1000;
+const RETRIES_PER_SECOND = 500;
+const MAX_BURST = 1000;
 
 export class RetryBudget {
   readonly #clock: Clock;
-  #left = MOST_AT_ONCE;
+  #tokens = MAX_BURST;
   #filledMs = 0;
   /** The number of retries that the budget has delayed. */
   slowed = 0;
@@ -24,13 +24,13 @@ export class RetryBudget {
   /** Takes a token. Returns false if the budget is exhausted. */
   take(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    this.#left = Math.min(MOST_AT_ONCE, this.#left + ((nowMs - this.#filledMs) / 1000) * PER_SECOND);
+    this.#tokens = Math.min(MAX_BURST, this.#tokens + ((nowMs - this.#filledMs) / 1000) * RETRIES_PER_SECOND);
     this.#filledMs = nowMs;
-    if (this.#left < 1) {
+    if (this.#tokens < 1) {
       this.slowed++;
       return false;
     }
-    this.#left--;
+    this.#tokens--;
     return true;
   }
 }

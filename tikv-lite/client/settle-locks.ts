@@ -10,12 +10,12 @@ import { MANY_LOCKS } from '../mvcc/lock.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { isRetryable } from './failures.ts';
-import { CLEARED_TOGETHER, LITE_TXN_KEYS, type LockResolver } from './lock-resolver.ts';
+import { LITE_TXN_KEYS, type LockResolver, RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 
-const LOCKS_PER_PAGE = CLEARED_TOGETHER;
+const LOCKS_PER_PAGE = RESOLVE_BATCH_KEYS;
 /** Transactions of at least this age are pushed together with a prepared one. */
-const LASTING_MS = 500;
+const LONG_LIVED_LOCK_MS = 500;
 
 interface Push {
   readonly above: Ts;
@@ -25,18 +25,18 @@ interface Push {
 /**
  * Called after each page of locks, because a large transaction has thousands and the caller may no longer be blocked.
  */
-export type IsWanted = () => boolean;
+export type ShouldContinue = () => boolean;
 
-interface Choice {
+interface LockSelection {
   readonly within?: KeyRange;
   readonly push?: Push | undefined;
   readonly only?: Ts;
   /** Prepared transactions do not block the scan. They are made to commit above `upTo`. */
   readonly passesPrepared?: boolean;
-  readonly isWanted?: IsWanted | undefined;
+  readonly isWanted?: ShouldContinue | undefined;
 }
 
-interface Settling {
+interface ResolveContext {
   readonly router: RegionRouter;
   readonly resolver: LockResolver;
   readonly oracle: TimestampOracle;
@@ -52,7 +52,7 @@ export async function settleLocks(
   region: RegionService,
   resolver: LockResolver,
   upTo: Ts,
-  { within = region.range, push, only, passesPrepared = false, isWanted }: Choice = {},
+  { within = region.range, push, only, passesPrepared = false, isWanted }: LockSelection = {},
 ): Promise<boolean> {
   let range = within;
   for (;;) {
@@ -88,14 +88,14 @@ export async function settleLocks(
  * one would never finish.
  */
 export async function settleLocksIn(
-  { router, resolver, oracle, isTikv }: Settling,
+  { router, resolver, oracle, isTikv }: ResolveContext,
   range: KeyRange,
   upTo: Ts,
-  isWanted?: IsWanted,
+  isWanted?: ShouldContinue,
 ): Promise<readonly PushedTransaction[]> {
   const now = await oracle.getTs();
   const push: Push | undefined = isTikv ? undefined : { above: now, transactions: [] };
-  const lasting = earlierTs(now, LASTING_MS);
+  const lasting = earlierTs(now, LONG_LIVED_LOCK_MS);
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);
     const part = clip({ start, end: range.end }, region.range);

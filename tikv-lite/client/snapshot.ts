@@ -94,7 +94,7 @@ export class SnapshotReader implements Snapshot {
       at: this.#at,
       bypass: () => this.#bypass,
       batchGet: (keys, maxBytes) => this.batchGet(keys, maxBytes),
-      until: (work) => this.#until(work),
+      until: (work) => this.#interruptible(work),
     });
     return this.#prefetched;
   }
@@ -104,15 +104,15 @@ export class SnapshotReader implements Snapshot {
     const prefetched = this.#prefetched?.value(key);
     if (prefetched !== undefined) return prefetched.value;
     const region = this.#context.router.locate(key);
-    if (isPromise(region)) return this.#getSlowly(key, undefined);
+    if (isPromise(region)) return this.#getWithRetries(key, undefined);
     let value: ValueOrPromise<Uint8Array | undefined | LockedRead>;
     try {
       value = region.get(key, this.#at, this.#bypass);
     } catch (error) {
-      return this.#getSlowly(key, { region, error });
+      return this.#getWithRetries(key, { region, error });
     }
     if (value === undefined || value instanceof Uint8Array) return value;
-    return this.#getSlowly(key, { region, value });
+    return this.#getWithRetries(key, { region, value });
   }
 
   batchGet(keys: readonly Key[], maxBytes = Number.POSITIVE_INFINITY): ValueOrPromise<Map<Key, Uint8Array>> {
@@ -165,12 +165,12 @@ export class SnapshotReader implements Snapshot {
       const again: Key[] = [];
       const locks: LockInfo[] = [];
       let failure: RetryableError | undefined;
-      const groups = await this.#until(groupByRegion(router, left));
+      const groups = await this.#interruptible(groupByRegion(router, left));
       await inParallel(groups, PARALLEL_BATCHES, async ([region, group]) => {
         let unread: readonly Key[] = group;
         try {
           while (unread.length > 0) {
-            const reply = await this.#until(region.batchGet(unread, this.#at, this.#bypass));
+            const reply = await this.#interruptible(region.batchGet(unread, this.#at, this.#bypass));
             for (const { key, value } of reply.pairs) {
               found.set(key, value);
               readBytes += value.length;
@@ -193,9 +193,9 @@ export class SnapshotReader implements Snapshot {
           again.push(...unread);
         }
       });
-      for (const lock of locks) await this.#until(this.#settleLock(new LockedRead(lock), backOff));
-      if (failure !== undefined) await this.#until(waitAfter(failure, backOff));
-      else if (locks.length > 0) await this.#until(backOff.afterSettledLocks());
+      for (const lock of locks) await this.#interruptible(this.#resolveLock(new LockedRead(lock), backOff));
+      if (failure !== undefined) await this.#interruptible(waitAfter(failure, backOff));
+      else if (locks.length > 0) await this.#interruptible(backOff.afterSettledLocks());
       left = again;
     }
     return found;
@@ -210,7 +210,7 @@ export class SnapshotReader implements Snapshot {
   scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
     const [first] = ranges;
     if (first === undefined) return [];
-    return this.#askAtOnce(first.start, (region) =>
+    return this.#tryFastPath(first.start, (region) =>
       ranges.every((range) => holds(region.range, range))
         ? region.shortcuts?.scanCached(ranges, this.#at, limit)
         : undefined,
@@ -218,20 +218,20 @@ export class SnapshotReader implements Snapshot {
   }
 
   #getCached(keys: readonly Key[]): readonly KvPair[] | undefined {
-    return this.#askAtOnce(keys[0]!, (region) =>
+    return this.#tryFastPath(keys[0]!, (region) =>
       keys.every((key) => rangeContains(region.range, key)) ? region.shortcuts?.getCached(keys, this.#at) : undefined,
     );
   }
 
   countRecords(table: TableId): RecordCount | undefined {
     const range = recordRange(table);
-    return this.#askAtOnce(range.start, (region) =>
+    return this.#tryFastPath(range.start, (region) =>
       holds(region.range, range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
     );
   }
 
   /** Returns undefined if the region of the key is not available synchronously or returns a retryable error. */
-  #askAtOnce<R>(key: Key, ask: (region: RegionService) => R | undefined): R | undefined {
+  #tryFastPath<R>(key: Key, ask: (region: RegionService) => R | undefined): R | undefined {
     if (this.#context.router.hasShortcuts !== true) return undefined;
     this.#context.garbage.require(this.#at.ts);
     const region = this.#context.router.locate(key);
@@ -243,7 +243,7 @@ export class SnapshotReader implements Snapshot {
     }
   }
 
-  async #getSlowly(key: Key, first: FirstTry<Uint8Array | undefined | LockedRead> | undefined) {
+  async #getWithRetries(key: Key, first: FirstTry<Uint8Array | undefined | LockedRead> | undefined) {
     const locate = (): ValueOrPromise<RegionService> => this.#context.router.locate(key);
     const attempt = (region: RegionService) => {
       this.#context.garbage.require(this.#at.ts);
@@ -262,17 +262,17 @@ export class SnapshotReader implements Snapshot {
   page(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<ScanPage> {
     this.#context.garbage.require(this.#at.ts);
     const located = this.#locateEdge(range, reverse);
-    if (isPromise(located)) return this.#pageSlowly(range, limit, reverse, undefined);
+    if (isPromise(located)) return this.#pageWithRetries(range, limit, reverse, undefined);
     let page: ValueOrPromise<ScanPage | LockedRead>;
     const part = clip(range, located.range);
     try {
       page = located.scan(part, this.#at, limit, reverse, this.#bypass);
     } catch (error) {
-      return this.#pageSlowly(range, limit, reverse, { region: located, error });
+      return this.#pageWithRetries(range, limit, reverse, { region: located, error });
     }
     if (isPromise(page) || page instanceof LockedRead)
-      return this.#pageSlowly(range, limit, reverse, { region: located, value: page });
-    return restored(page, range, part, reverse);
+      return this.#pageWithRetries(range, limit, reverse, { region: located, value: page });
+    return withRemainingRange(page, range, part, reverse);
   }
 
   /** The region that holds the first key of the scan direction. */
@@ -297,7 +297,7 @@ export class SnapshotReader implements Snapshot {
     try {
       const page = chain(region.shortcuts?.scanPacked(part, this.#at, limit, this.#bypass), (found) => {
         if (found === undefined) return undefined;
-        return { rows: found.rows, rest: restored({ pairs: [], rest: found.rest }, range, part, false).rest };
+        return { rows: found.rows, rest: withRemainingRange({ pairs: [], rest: found.rest }, range, part, false).rest };
       });
       return isPromise(page) ? page.catch(noneIfRetryable) : page;
     } catch (error) {
@@ -305,7 +305,7 @@ export class SnapshotReader implements Snapshot {
     }
   }
 
-  async #pageSlowly(
+  async #pageWithRetries(
     range: KeyRange,
     limit: number,
     reverse: boolean,
@@ -320,7 +320,7 @@ export class SnapshotReader implements Snapshot {
     };
     if (first !== undefined) part = clip(range, first.region.range);
     const page = await this.#settle(locate, attempt, first);
-    return restored(page, range, part, reverse);
+    return withRemainingRange(page, range, part, reverse);
   }
 
   select(request: DagSelect): DagStream | undefined {
@@ -335,7 +335,7 @@ export class SnapshotReader implements Snapshot {
     const translated = isTikv ? tikvDialect?.translate(request.dag, request) : undefined;
     if (isTikv && translated === undefined) return evaluate(request.ranges);
     const regions: DagRegions = {
-      locate: (range, reverse) => this.#until(this.#locateEdge(range, reverse)),
+      locate: (range, reverse) => this.#interruptible(this.#locateEdge(range, reverse)),
       page: (ranges, pageRows) => this.#dagPage(request, translated, ranges, pageRows),
       evaluate,
       warn: (warning) => request.warn(warning),
@@ -348,7 +348,7 @@ export class SnapshotReader implements Snapshot {
   #cachedInput({ dag, ranges }: DagSelect): SourcePage | undefined {
     const [first] = ranges;
     if (first === undefined) return [];
-    return this.#askAtOnce(first.start, ({ range: bounds, shortcuts }) => {
+    return this.#tryFastPath(first.start, ({ range: bounds, shortcuts }) => {
       if (shortcuts === undefined || !ranges.every((range) => holds(bounds, range))) return undefined;
       const mayPack = !dag.scan.reverse && dag.executors.every(({ kind }) => kind !== 'limit');
       const packed = mayPack ? shortcuts.packCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS) : undefined;
@@ -408,7 +408,7 @@ export class SnapshotReader implements Snapshot {
     attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>,
     first: FirstTry<T | LockedRead> | undefined,
   ): Promise<T> {
-    const settleLock = (lock: LockedRead, backOff: BackOff): Promise<boolean> => this.#settleLock(lock, backOff);
+    const settleLock = (lock: LockedRead, backOff: BackOff): Promise<boolean> => this.#resolveLock(lock, backOff);
     return settle(this.#context, { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted }, first);
   }
 
@@ -417,12 +417,12 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** Waits for `work`, but ends early if the read is interrupted. */
-  #until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
+  #interruptible<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
     return this.#context.waits.until(work, this.#checkInterrupted);
   }
 
   /** Returns true if the read bypasses one more transaction from now on. */
-  async #settleLock(locked: LockedRead, backOff: BackOff): Promise<boolean> {
+  async #resolveLock(locked: LockedRead, backOff: BackOff): Promise<boolean> {
     const { lock } = locked;
     const resolution = await this.#context.resolver.resolve(lock, this.#at.ts);
     if (resolution === 'bypass' && (this.#bypass?.size ?? 0) < MAX_BYPASSED) {
@@ -445,7 +445,7 @@ interface FirstTry<T> {
 }
 
 /** A read that is retried until it succeeds. */
-interface PatientRead<T> {
+interface RetriedRead<T> {
   readonly locate: () => ValueOrPromise<RegionService>;
   readonly attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>;
   /** Returns true if the read has made progress that cannot be lost, so that the retry needs no backoff. */
@@ -459,7 +459,7 @@ interface PatientRead<T> {
  */
 async function settle<T>(
   context: ClientContext,
-  { locate, attempt, settleLock, checkInterrupted }: PatientRead<T>,
+  { locate, attempt, settleLock, checkInterrupted }: RetriedRead<T>,
   first: FirstTry<T | LockedRead> | undefined,
 ): Promise<T> {
   const backOff = newBackOff(context);
@@ -482,14 +482,14 @@ async function settle<T>(
 }
 
 /** Reads the newest committed value of a key, resolving any blocking lock first. */
-export function getLatestSlowly(
+export function getLatestWithRetries(
   context: ClientContext,
   key: Key,
   first: FirstTry<Uint8Array | undefined | LockedRead> | undefined,
   checkInterrupted: (() => void) | undefined,
 ): Promise<Uint8Array | undefined> {
   let snapshot: SnapshotReader | undefined;
-  const read: PatientRead<Uint8Array | undefined> = {
+  const read: RetriedRead<Uint8Array | undefined> = {
     locate: () => context.router.locate(key),
     attempt: (region) => (snapshot === undefined ? region.getLatest(key) : snapshot.get(key)),
     settleLock: async (locked, backOff) => {
@@ -506,7 +506,7 @@ export function getLatestSlowly(
 }
 
 /** A prefetched page. */
-interface PageAhead {
+interface PrefetchedPage {
   readonly page: ValueOrPromise<ScanPage>;
   readonly limit: number;
 }
@@ -519,26 +519,26 @@ class SnapshotScanner implements Scanner {
   readonly #reverse: boolean;
   #rest: KeyRange | undefined;
   /** The number of pairs left of the caller's limit hint. Pages do not read beyond it. */
-  #wanted: number;
-  #ahead: PageAhead | undefined;
+  #expectedPairs: number;
+  #prefetchedPage: PrefetchedPage | undefined;
 
   constructor(snapshot: SnapshotReader, range: KeyRange, options: ScanOptions) {
     this.#snapshot = snapshot;
     this.#reverse = options.reverse === true;
     this.#rest = range.end !== undefined && range.end <= range.start ? undefined : range;
-    this.#wanted = options.limit ?? Number.POSITIVE_INFINITY;
+    this.#expectedPairs = options.limit ?? Number.POSITIVE_INFINITY;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    const ahead = this.#ahead;
-    this.#ahead = undefined;
+    const ahead = this.#prefetchedPage;
+    this.#prefetchedPage = undefined;
     if (ahead !== undefined && ahead.limit <= maxPairs) return chain(ahead.page, (page) => this.#take(page, maxPairs));
     for (let yieldPoint: YieldPoint | undefined; this.#rest !== undefined; ) {
-      const limit = this.#wanted > 0 ? Math.min(maxPairs, this.#wanted) : maxPairs;
+      const limit = this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs;
       const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
       if (isPromise(page)) return chain(page, (late) => this.#take(late, maxPairs));
       this.#rest = page.rest;
-      this.#wanted -= page.pairs.length;
+      this.#expectedPairs -= page.pairs.length;
       if (page.pairs.length > 0 || page.rest === undefined) return page.pairs;
       // Callers yield between the pages that they get. Among deleted keys they get none, so the scanner yields itself.
       yieldPoint ??= this.#snapshot.newYieldPoint();
@@ -549,12 +549,12 @@ class SnapshotScanner implements Scanner {
   }
 
   nextPacked(maxPairs: number): ValueOrPromise<PackedRows | undefined> {
-    if (this.#rest === undefined || this.#reverse || this.#ahead !== undefined) return undefined;
+    if (this.#rest === undefined || this.#reverse || this.#prefetchedPage !== undefined) return undefined;
     const asked = this.#snapshot.packedPage(this.#rest, maxPairs);
     return chain(asked, (page) => {
       if (page === undefined) return undefined;
       this.#rest = page.rest;
-      this.#wanted -= page.rows.count;
+      this.#expectedPairs -= page.rows.count;
       if (page.rows.count > 0) return page.rows;
       page.rows.release?.();
       // In memory, `next` skips many deleted keys just as fast, and yields while doing so.
@@ -564,10 +564,10 @@ class SnapshotScanner implements Scanner {
 
   #take(page: ScanPage, maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     this.#rest = page.rest;
-    this.#wanted -= page.pairs.length;
+    this.#expectedPairs -= page.pairs.length;
     if (page.pairs.length === 0) return this.next(maxPairs);
     // Large pages are not prefetched, because the caller will use `nextPacked`.
-    if (this.#wanted < 0 && 2 * maxPairs < PACKED_PAIRS) this.#readAhead(maxPairs);
+    if (this.#expectedPairs < 0 && 2 * maxPairs < PACKED_PAIRS) this.#readAhead(maxPairs);
     return page.pairs;
   }
 
@@ -576,7 +576,7 @@ class SnapshotScanner implements Scanner {
     try {
       const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
       if (isPromise(page)) page.catch(reportIfBug);
-      this.#ahead = { page, limit };
+      this.#prefetchedPage = { page, limit };
     } catch (error) {
       // The caller gets the error when it requests the page itself.
       reportIfBug(error);
@@ -585,7 +585,7 @@ class SnapshotScanner implements Scanner {
 
   close(): void {
     this.#rest = undefined;
-    this.#ahead = undefined;
+    this.#prefetchedPage = undefined;
   }
 }
 
@@ -602,53 +602,53 @@ class RemoteScanner implements Scanner {
   readonly #reverse: boolean;
   #rest: KeyRange | undefined;
   /** The number of pairs left of the caller's limit hint. */
-  #wanted: number;
+  #expectedPairs: number;
   #pageSize: number;
   #page: readonly KvPair[] = [];
   #at = 0;
-  #ahead: Promise<ScanPage> | undefined;
+  #prefetchedPage: Promise<ScanPage> | undefined;
   /** Grows with pages that hold nothing visible, so that a small limit does not crawl over deleted rows. */
-  #leastPage = 1;
+  #minPageSize = 1;
 
   constructor(snapshot: SnapshotReader, range: KeyRange, options: ScanOptions) {
     this.#snapshot = snapshot;
     this.#reverse = options.reverse === true;
     this.#rest = range.end !== undefined && range.end <= range.start ? undefined : range;
-    this.#wanted = options.limit ?? Number.POSITIVE_INFINITY;
+    this.#expectedPairs = options.limit ?? Number.POSITIVE_INFINITY;
     this.#pageSize = FIRST_REMOTE_PAGE;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     if (this.#at < this.#page.length) return this.#take(maxPairs);
-    if (this.#rest === undefined && this.#ahead === undefined) return [];
-    return this.#turnPage(maxPairs);
+    if (this.#rest === undefined && this.#prefetchedPage === undefined) return [];
+    return this.#nextPage(maxPairs);
   }
 
-  async #turnPage(maxPairs: number): Promise<readonly KvPair[]> {
+  async #nextPage(maxPairs: number): Promise<readonly KvPair[]> {
     while (this.#at >= this.#page.length) {
-      this.#ahead ??= this.#ask(maxPairs);
-      if (this.#ahead === undefined) return [];
-      const page = await this.#ahead;
-      this.#ahead = undefined;
+      this.#prefetchedPage ??= this.#requestPage(maxPairs);
+      if (this.#prefetchedPage === undefined) return [];
+      const page = await this.#prefetchedPage;
+      this.#prefetchedPage = undefined;
       this.#page = page.pairs;
       this.#at = 0;
-      this.#wanted -= page.pairs.length;
+      this.#expectedPairs -= page.pairs.length;
       this.#rest = page.rest;
-      this.#leastPage = page.pairs.length > 0 ? 1 : Math.min(MAX_REMOTE_PAGE, this.#leastPage * 8);
-      if (this.#wanted > 0 && page.pairs.length > 0) {
+      this.#minPageSize = page.pairs.length > 0 ? 1 : Math.min(MAX_REMOTE_PAGE, this.#minPageSize * 8);
+      if (this.#expectedPairs > 0 && page.pairs.length > 0) {
         this.#pageSize = Math.min(MAX_REMOTE_PAGE, this.#pageSize * 2);
-        this.#ahead = this.#ask(maxPairs);
+        this.#prefetchedPage = this.#requestPage(maxPairs);
         // The error surfaces when the page is consumed.
-        this.#ahead?.catch(reportIfBug);
+        this.#prefetchedPage?.catch(reportIfBug);
       }
     }
     return this.#take(maxPairs);
   }
 
-  #ask(maxPairs: number): Promise<ScanPage> | undefined {
+  #requestPage(maxPairs: number): Promise<ScanPage> | undefined {
     if (this.#rest === undefined) return undefined;
-    const wanted = this.#wanted > 0 ? this.#wanted : maxPairs;
-    const size = Math.max(Math.min(wanted, Math.max(this.#pageSize, maxPairs)), this.#leastPage);
+    const wanted = this.#expectedPairs > 0 ? this.#expectedPairs : maxPairs;
+    const size = Math.max(Math.min(wanted, Math.max(this.#pageSize, maxPairs)), this.#minPageSize);
     const limit = Math.min(MAX_REMOTE_PAGE, size);
     const prefetched = this.#snapshot.prefetchedPage(this.#rest, this.#reverse);
     return Promise.resolve(prefetched ?? this.#snapshot.page(this.#rest, limit, this.#reverse));
@@ -662,7 +662,7 @@ class RemoteScanner implements Scanner {
 
   close(): void {
     this.#rest = undefined;
-    this.#ahead = undefined;
+    this.#prefetchedPage = undefined;
     this.#page = [];
   }
 }
@@ -682,7 +682,7 @@ function holds(region: KeyRange, { start, end }: KeyRange): boolean {
 }
 
 /** Extends the remaining range of one region's page to the remainder of the whole range. */
-function restored(page: ScanPage, range: KeyRange, part: KeyRange, reverse: boolean): ScanPage {
+function withRemainingRange(page: ScanPage, range: KeyRange, part: KeyRange, reverse: boolean): ScanPage {
   const { pairs, rest } = page;
   if (rest !== undefined) {
     const isWhole = part.end === range.end && part.start === range.start;

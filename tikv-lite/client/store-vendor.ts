@@ -8,7 +8,7 @@ import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts'
 
 const RETRY_MS = 200;
 
-interface Question {
+interface VendorCheckOptions {
   readonly pd: Pick<PdClient, 'getAllStores'>;
   readonly timers: Timers;
   readonly logger?: Logger | undefined;
@@ -19,7 +19,7 @@ export function areTikv(stores: readonly StoreDescriptor[]): boolean {
 }
 
 /** Waits until a first store has joined. */
-export async function hasTikvStores({ pd, timers, logger }: Question): Promise<boolean> {
+export async function hasTikvStores({ pd, timers, logger }: VendorCheckOptions): Promise<boolean> {
   for (let isTold = false; ; isTold = true) {
     let reason = 'no store has joined';
     try {

@@ -5,13 +5,13 @@
 
 import { type KeyRange, MIN_KEY } from '../../base/index.ts';
 import {
-  type AdminAnswer,
-  type AdminQuestion,
+  type AdminRequest,
+  type AdminResponse,
   type PdClient,
   PdError,
-  type RegionFigures,
-  type StoreFigures,
-  type TikvPdFigures,
+  type TikvPdStats,
+  type TikvRegionStats,
+  type TikvStoreStats,
 } from '../../pd/index.ts';
 import { type ClusterView, clusterViewOf, PAGE_REGIONS, type RegionStatus } from './cluster-view.ts';
 
@@ -20,14 +20,14 @@ function unlessPdFails(error: unknown): undefined {
   throw error;
 }
 
-function withFigures(status: RegionStatus, figures: RegionFigures | undefined): RegionStatus {
+function withStatistics(status: RegionStatus, figures: TikvRegionStats | undefined): RegionStatus {
   if (figures === undefined) return { ...status, unknown: 'size-and-traffic' };
   const statistics = { ...status.statistics, ...figures };
   return figures.approximateBytes === 0 ? { ...status, statistics, unknown: 'size' } : { ...status, statistics };
 }
 
 /** Counts the regions of a store, which is all that the gRPC API tells about its load. */
-function countedFigures(storeId: number, regions: readonly RegionStatus[]): StoreFigures {
+function countedStatistics(storeId: number, regions: readonly RegionStatus[]): TikvStoreStats {
   const balance = ({ length }: readonly RegionStatus[]) => ({ count: length, weight: null, score: null, sizeMb: null });
   return {
     trouble: undefined,
@@ -36,7 +36,7 @@ function countedFigures(storeId: number, regions: readonly RegionStatus[]): Stor
   };
 }
 
-export function tikvClusterViewOf(pd: PdClient, api: TikvPdFigures): ClusterView {
+export function tikvClusterViewOf(pd: PdClient, api: TikvPdStats): ClusterView {
   const plain = clusterViewOf(pd);
   const regions = async (range: KeyRange): Promise<readonly RegionStatus[]> => {
     const listed = await plain.regions(range);
@@ -46,11 +46,11 @@ export function tikvClusterViewOf(pd: PdClient, api: TikvPdFigures): ClusterView
       const page = listed.slice(at, at + PAGE_REGIONS);
       const keys = { start: page[0]?.region.range.start ?? MIN_KEY, end: page.at(-1)?.region.range.end };
       // The limit leaves room for regions that have split since they were listed.
-      const figures: ReadonlyMap<number, RegionFigures> | undefined = isResponding
+      const figures: ReadonlyMap<number, TikvRegionStats> | undefined = isResponding
         ? await api.regions(keys, 2 * PAGE_REGIONS).catch(unlessPdFails)
         : undefined;
       isResponding = figures !== undefined;
-      found.push(...page.map((status) => withFigures(status, figures?.get(status.region.regionId))));
+      found.push(...page.map((status) => withStatistics(status, figures?.get(status.region.regionId))));
     }
     return found;
   };
@@ -63,17 +63,17 @@ export function tikvClusterViewOf(pd: PdClient, api: TikvPdFigures): ClusterView
       const isComplete = stores.every(({ store }) => known?.has(store.storeId) === true);
       const all = isComplete ? [] : await plain.regions({ start: MIN_KEY });
       return stores.map((status) => {
-        const figures = known?.get(status.store.storeId) ?? countedFigures(status.store.storeId, all);
+        const figures = known?.get(status.store.storeId) ?? countedStatistics(status.store.storeId, all);
         return { ...status, condition: figures.trouble ?? status.condition, figures };
       });
     },
-    ask: async <Question extends AdminQuestion>(question: Question) => {
+    ask: async <Question extends AdminRequest>(question: Question) => {
       if (question.kind !== 'hot-regions') return await plain.ask(question);
       const hot = await api.hotRegions(question.flow).catch((error: unknown) => {
         if (error instanceof PdError && error.kind === 'unsupported') return [];
         throw error;
       });
-      return hot as AdminAnswer<Question['kind']>;
+      return hot as AdminResponse<Question['kind']>;
     },
   };
 }

@@ -64,7 +64,7 @@ export class ClientTransaction implements Transaction {
   readonly #reader: UnionReader;
   readonly #bound: CommitBound | undefined;
   readonly #writesNewKeys: boolean;
-  #behind: readonly Transaction[];
+  #predecessors: readonly Transaction[];
   /** Once set, it stays so, because a statement that has locked ahead relies on it. */
   #locksAhead = false;
   #isFinished = false;
@@ -87,7 +87,7 @@ export class ClientTransaction implements Transaction {
     this.#writesNewKeys = options.writesNewKeys === true;
     // New keys belong to a table that is not visible yet, so the binlog does not log their writes.
     this.#needsOrderRecords = context.recordsOrder && !this.#writesNewKeys;
-    this.#behind = options.behind ?? NO_TRANSACTIONS;
+    this.#predecessors = options.behind ?? NO_TRANSACTIONS;
     this.#checkInterrupted = options.checkInterrupted;
     this.#buffer = new Membuffer(options.maxMemoryBytes, options.spill);
     this.#locks = new TransactionLocks(context, this, this.#buffer, options);
@@ -208,7 +208,8 @@ export class ClientTransaction implements Transaction {
 
   buffered(key: Key): Uint8Array | null | undefined {
     let value = this.#buffer.get(key)?.value;
-    for (let i = this.#behind.length - 1; i >= 0 && value === undefined; i--) value = this.#behind[i]!.buffered(key);
+    for (let i = this.#predecessors.length - 1; i >= 0 && value === undefined; i--)
+      value = this.#predecessors[i]!.buffered(key);
     return value;
   }
 
@@ -287,7 +288,7 @@ export class ClientTransaction implements Transaction {
     if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
     if (this.#needsOrderRecords) return this.#recordOrder().then(() => this.commit());
     this.#isFinished = true;
-    this.#behind = NO_TRANSACTIONS;
+    this.#predecessors = NO_TRANSACTIONS;
     this.#release();
     let done: ValueOrPromise<{ readonly commitTs: Ts }>;
     try {

@@ -75,19 +75,19 @@ export class UnionReader implements Reader {
 const MAX_HIDDEN_PAGE = 256;
 
 /** null deletes. */
-type Own = readonly [Key, { readonly value: Uint8Array | null }];
+type BufferedEntry = readonly [Key, { readonly value: Uint8Array | null }];
 
 /** Overlays `writes`, which must be in scan order, on the pairs that `scanner` returns. */
-export function overlayScanner(scanner: Scanner, writes: Iterator<Own>, reverse: boolean): Scanner {
+export function overlayScanner(scanner: Scanner, writes: Iterator<BufferedEntry>, reverse: boolean): Scanner {
   const first = writes.next();
   return first.done === true ? scanner : new MergeScanner(scanner, writes, first.value, reverse);
 }
 
 class MergeScanner implements Scanner {
   readonly #snapshot: Scanner;
-  readonly #own: Iterator<Own>;
+  readonly #bufferedWrites: Iterator<BufferedEntry>;
   readonly #reverse: boolean;
-  #nextOwn: Own | undefined;
+  #nextBuffered: BufferedEntry | undefined;
   #page: readonly KvPair[] = [];
   #at = 0;
   #isExhausted = false;
@@ -95,12 +95,12 @@ class MergeScanner implements Scanner {
    * The number of buffered deletions seen so far. Pages grow with it, so that a scan with a small limit skips deleted
    * rows quickly.
    */
-  #hidden = 0;
+  #shadowedPairs = 0;
 
-  constructor(snapshot: Scanner, own: Iterator<Own>, first: Own, reverse: boolean) {
+  constructor(snapshot: Scanner, own: Iterator<BufferedEntry>, first: BufferedEntry, reverse: boolean) {
     this.#snapshot = snapshot;
-    this.#own = own;
-    this.#nextOwn = first;
+    this.#bufferedWrites = own;
+    this.#nextBuffered = first;
     this.#reverse = reverse;
   }
 
@@ -113,27 +113,27 @@ class MergeScanner implements Scanner {
     this.#isExhausted = true;
     this.#page = [];
     this.#at = 0;
-    this.#nextOwn = undefined;
+    this.#nextBuffered = undefined;
   }
 
   #fill(pairs: KvPair[], maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     while (pairs.length < maxPairs) {
       if (this.#at >= this.#page.length && !this.#isExhausted) {
-        const page = this.#snapshot.next(Math.max(maxPairs, Math.min(this.#hidden, MAX_HIDDEN_PAGE)));
+        const page = this.#snapshot.next(Math.max(maxPairs, Math.min(this.#shadowedPairs, MAX_HIDDEN_PAGE)));
         if (isPromise(page)) {
           return page.then((late) => {
-            this.#turnPage(late);
+            this.#setPage(late);
             return this.#fill(pairs, maxPairs);
           });
         }
-        this.#turnPage(page);
+        this.#setPage(page);
       }
       if (!this.#takeOne(pairs)) break;
     }
     return pairs;
   }
 
-  #turnPage(page: readonly KvPair[]): void {
+  #setPage(page: readonly KvPair[]): void {
     this.#page = page;
     this.#at = 0;
     this.#isExhausted = page.length === 0;
@@ -142,7 +142,7 @@ class MergeScanner implements Scanner {
   /** Consumes the next pair of either input in scan order. Returns false if both are exhausted. */
   #takeOne(pairs: KvPair[]): boolean {
     const theirs = this.#page[this.#at];
-    const own = this.#nextOwn;
+    const own = this.#nextBuffered;
     if (own === undefined) {
       if (theirs === undefined) return false;
       this.#at++;
@@ -157,10 +157,10 @@ class MergeScanner implements Scanner {
     }
     if (theirs?.key === own[0]) this.#at++;
     const { value } = own[1];
-    if (value === null) this.#hidden++;
+    if (value === null) this.#shadowedPairs++;
     else pairs.push({ key: own[0], value });
-    const following = this.#own.next();
-    this.#nextOwn = following.done === true ? undefined : following.value;
+    const following = this.#bufferedWrites.next();
+    this.#nextBuffered = following.done === true ? undefined : following.value;
     return true;
   }
 }

@@ -125,7 +125,7 @@ class RegionSource implements PairSource {
     return Promise.resolve(page).then((late): ValueOrPromise<SourcePage> => {
       if (late === undefined) return this.#nextPairs(maxPairs);
       const { rows, rest } = late;
-      this.#moveOn(rest, Math.max(1, rows.count));
+      this.#advanceRange(rest, Math.max(1, rows.count));
       this.#count(rows.count, bytesOfPacked(rows));
       return rows.count > 0 ? rows : chain(this.pauseIfDue(), () => this.next(maxPairs));
     });
@@ -212,11 +212,11 @@ class RegionSource implements PairSource {
       else this.locked = page;
       return undefined;
     }
-    this.#moveOn(page.rest, page.rest === undefined ? page.pairs.length : limit);
+    this.#advanceRange(page.rest, page.rest === undefined ? page.pairs.length : limit);
     return page.pairs;
   }
 
-  #moveOn(rest: KeyRange | undefined, rows: number): void {
+  #advanceRange(rest: KeyRange | undefined, rows: number): void {
     this.#rest.pop();
     if (rest !== undefined) this.#rest.push(rest);
     this.#hasRead = true;

@@ -25,7 +25,7 @@ export const MAX_PAGE_ROWS = 8192;
 export const FIRST_REDUCING_PAGE_ROWS = 4096;
 export const MAX_REDUCING_PAGE_ROWS = 131_072;
 /** The size of a store's cache of compiled DAGs. The pages of one execution share an entry. */
-export const KEPT_DAGS = 64;
+export const MAX_CACHED_DAGS = 64;
 /** The number of regions that one stream queries concurrently. */
 export const STREAM_CONCURRENCY = 8;
 

@@ -61,7 +61,7 @@ export interface FeedRequest {
 }
 
 /** What holds back the resolved timestamp. */
-export interface FeedHoldUp {
+export interface FeedStall {
   readonly regionId: RegionId;
   /** The oldest open transaction there, or undefined on TiKV and when the region has no leader or is being scanned. */
   readonly transaction: { readonly startTs: Ts; readonly primary: Key } | undefined;
@@ -71,7 +71,7 @@ export interface FeedHoldUp {
 
 export interface FeedSubscription {
   readonly resolvedTs: Ts;
-  readonly holdUp: FeedHoldUp | undefined;
+  readonly holdUp: FeedStall | undefined;
   /**
    * Resolves when the resolved timestamp reaches `ts`, and asks the stores to advance it promptly. Rejects if the
    * subscription ends first.
@@ -81,8 +81,8 @@ export interface FeedSubscription {
 }
 
 /** Garbage collection has removed versions that a subscription still needs. */
-export class ChangesGone extends ExpectedError {
-  override readonly name = 'ChangesGone';
+export class ChangesCollectedError extends ExpectedError {
+  override readonly name = 'ChangesCollectedError';
 }
 
 export interface ChangeFeed {

@@ -8,7 +8,7 @@
  */
 
 import type { Key, Ts } from '../../base/index.ts';
-import { PLACES } from '../kv/entries.ts';
+import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { isOutOfOrderVersion } from '../mvcc/cached-versions.ts';
@@ -105,8 +105,8 @@ function addFirstVersions(found: FoundChange[], run: SortedBatch, withoutIndexes
   for (let pair = 0; pair < run.count; pair++) {
     const key = run.keyAt(pair, DATA_FAMILY.length);
     if (withoutIndexes && isIndexKey(key, 0)) continue;
-    const record = places[PLACES * pair + 2]!;
-    const value = run.part(record + valueOffset(bytes[record]!), places[PLACES * pair + 3]!);
+    const record = places[ENTRY_OFFSETS * pair + 2]!;
+    const value = run.part(record + valueOffset(bytes[record]!), places[ENTRY_OFFSETS * pair + 3]!);
     found.push({
       key,
       startTs,

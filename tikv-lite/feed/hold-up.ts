@@ -1,16 +1,16 @@
 /** Finds out what keeps the resolved ts of a subscription from advancing, for error messages and metrics. */
 
 import type { Ts } from '../../base/index.ts';
-import type { FeedHoldUp } from './change-feed.ts';
+import type { FeedStall } from './change-feed.ts';
 import type { Registered, SubscribedRange } from './subscribed-range.ts';
 
 const MAX_NAMED_REGIONS = 5;
 
-export function findHoldUp(
+export function findStall(
   resolvedTs: Ts,
   unregistered: Iterable<SubscribedRange>,
   registrations: Iterable<Registered>,
-): FeedHoldUp | undefined {
+): FeedStall | undefined {
   const isLast = (part: SubscribedRange): boolean => part.resolvedTs <= resolvedTs;
   for (const part of unregistered) if (isLast(part)) return beforeScan(part);
   const stalled = new Set<SubscribedRange['regionId']>();
@@ -35,7 +35,7 @@ export function findHoldUp(
   return { regionId, transaction: undefined, cause };
 }
 
-function beforeScan({ regionId, lastFailure }: SubscribedRange): FeedHoldUp {
+function beforeScan({ regionId, lastFailure }: SubscribedRange): FeedStall {
   const region = regionId === 0 ? 'a region' : `region ${regionId}`;
   const cause =
     lastFailure === undefined

@@ -3,7 +3,7 @@
 /** The recently applied entries that a store keeps for reconnecting subscribers. Older changes require a scan. */
 export const MAX_RECENT_BYTES = 32 << 20;
 /** The part of them that is persisted at a clean shutdown. */
-export const MAX_KEPT_BYTES = 4 << 20;
+export const MAX_PERSISTED_BYTES = 4 << 20;
 /**
  * The part that each checkpoint persists for a crash, because subscribers do not save their position after every small
  * write.
@@ -14,8 +14,8 @@ export const MAX_CHECKPOINTED_BYTES = 160 << 10;
  */
 export const MAX_WAITING_BYTES = 32 << 20;
 /** The limits on the changes delivered in one batch. */
-export const MAX_CHANGES_AT_ONCE = 1024;
-export const MAX_BYTES_AT_ONCE = 4 << 20;
+export const MAX_BATCH_CHANGES = 1024;
+export const MAX_BATCH_BYTES = 4 << 20;
 /** A prewritten change counts this many times, because its old value has to be read. */
 export const PREWRITE_WEIGHT = 8;
 /** The limit on concurrent incremental scans. Further registrations wait. */
@@ -23,7 +23,7 @@ export const MAX_SCANS = 2;
 /** Records looked at in one step of a scan. */
 export const SCAN_PAGE = 512;
 /** How long committed changes are batched before they are delivered. */
-export const GATHER_MS = 20;
+export const BATCH_DELAY_MS = 20;
 /** How often an idle store sends its resolved ts. */
 export const IDLE_MS = 5000;
 /** The longest backoff between attempts to register a range. */
@@ -33,7 +33,7 @@ export const FAILURES_BEFORE_WARNING = 12;
 /** The minimum time between two such warnings of a subscription. */
 export const WARNING_INTERVAL_MS = 60_000;
 /** How often the locks that hold back a region's resolved ts are resolved. */
-export const SETTLE_MS = 500;
+export const RESOLVE_LOCKS_MS = 500;
 
 /** The memory for the prewrites that a subscription receives from TiKV. Beyond it, the largest transactions spill. */
 export const MAX_PENDING_BYTES = 32 << 20;

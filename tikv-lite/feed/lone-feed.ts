@@ -10,7 +10,7 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { ChangeFeed } from './change-feed.ts';
 import type { RegionFeeds } from './region-feeds.ts';
-import { type FeedStores, type LedRegion, Subscription } from './subscription.ts';
+import { type FeedStores, type RegionAtLeader, Subscription } from './subscription.ts';
 
 export interface LoneFeedParts {
   readonly store: { readonly storeId: StoreId; readonly regions: readonly RegionKv[] };
@@ -22,7 +22,7 @@ export interface LoneFeedParts {
 
 export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedParts): ChangeFeed {
   const { storeId } = store;
-  const regionsIn = (wanted: KeyRange): readonly LedRegion[] =>
+  const regionsIn = (wanted: KeyRange): readonly RegionAtLeader[] =>
     store.regions
       .map(({ region, regionRange }) => ({ region, range: regionRange, storeId }))
       .filter(({ range }) => range.start < endOf(wanted) && wanted.start < endOf(range));

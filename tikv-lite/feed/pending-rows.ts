@@ -24,7 +24,7 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { MAX_BYTES_AT_ONCE, MAX_CHANGES_AT_ONCE } from './limits.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES } from './limits.ts';
 import type { FeedRow } from './region-feed.ts';
 
 type Prewrite = Pick<FeedRow, 'key' | 'value' | 'oldValue' | 'generation'>;
@@ -228,7 +228,7 @@ export class PendingTransaction {
       count++;
       page.push(changeOf(prewrite, times));
       pageBytes += sizeOf(prewrite);
-      if (page.length < MAX_CHANGES_AT_ONCE && pageBytes < MAX_BYTES_AT_ONCE) continue;
+      if (page.length < MAX_BATCH_CHANGES && pageBytes < MAX_BATCH_BYTES) continue;
       await take(page);
       await yieldNow(timers);
       [page, pageBytes] = [[], 0];

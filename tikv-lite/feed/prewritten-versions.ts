@@ -56,7 +56,7 @@ export class PrewrittenKeys {
 
   /** Returns the pending changes of the wanted keys, with their old values. */
   async changes(reader: KvReader, wants: (key: Key) => boolean): Promise<readonly PrewrittenChange[]> {
-    const found = new WantedLocks(this.startTs, wants);
+    const found = new MatchingLocks(this.startTs, wants);
     for (const operation of this.#operations) {
       if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK) continue;
       if (operation.kind === 'run') found.addRun(operation);
@@ -72,16 +72,16 @@ interface FoundLock extends PrewrittenChange {
   oldValue: Uint8Array | undefined;
 }
 
-class WantedLocks {
+class MatchingLocks {
   readonly keys: Key[] = [];
   readonly changes: FoundLock[] = [];
   readonly #records: Uint8Array[] = [];
   readonly #startTs: Ts;
-  readonly #wants: (key: Key) => boolean;
+  readonly #matchesKey: (key: Key) => boolean;
 
   constructor(startTs: Ts, wants: (key: Key) => boolean) {
     this.#startTs = startTs;
-    this.#wants = wants;
+    this.#matchesKey = wants;
   }
 
   addRun(run: SortedBatch): void {
@@ -89,7 +89,7 @@ class WantedLocks {
   }
 
   add(key: Key, record: Uint8Array): void {
-    if (!this.#wants(key)) return;
+    if (!this.#matchesKey(key)) return;
     const { kind, value, order } = decodeLockedChange(record);
     if (kind === 'lock') return;
     this.keys.push(key);

@@ -40,15 +40,15 @@ export class RecentWrites {
   /** The block that is being filled. */
   #entries: Uint8Array[] = [];
   #entriesBytes = 0;
-  #high = 0;
-  #low = 0;
+  #newestTsHigh = 0;
+  #newestTsLow = 0;
   /** An upper bound on the commits applied before the first entry, or MAX_TS while it is unknown. */
   #beganAt = MAX_TS;
   /** The greatest commit_ts among the dropped entries. */
   #droppedTs = NO_TS;
   /** The same as `#beganAt` for regions whose data a snapshot replaced. */
   readonly #replacedAt = new Map<RegionId, Ts>();
-  #isReplacedSinceAsking = false;
+  #isReplacedSinceTsRequest = false;
 
   constructor(maxBytes = MAX_RECENT_BYTES) {
     this.#maxBytes = maxBytes;
@@ -66,9 +66,9 @@ export class RecentWrites {
       if (value === undefined) continue;
       hasCommits = true;
       this.#spans.note(operation.key, lastKeyOf(operation), value);
-      if (!isCommittedAfter(value, this.#high, this.#low)) continue;
-      this.#high = commitHighOf(value);
-      this.#low = commitLowOf(value);
+      if (!isCommittedAfter(value, this.#newestTsHigh, this.#newestTsLow)) continue;
+      this.#newestTsHigh = commitHighOf(value);
+      this.#newestTsLow = commitLowOf(value);
     }
     if (!hasCommits) return false;
     this.#spans.noteBytes(entry.length);
@@ -80,7 +80,7 @@ export class RecentWrites {
 
   #closeBlock(): void {
     const sizeBytes = this.#entriesBytes;
-    this.#blocks.push({ entries: this.#entries, sizeBytes, high: this.#high, low: this.#low });
+    this.#blocks.push({ entries: this.#entries, sizeBytes, high: this.#newestTsHigh, low: this.#newestTsLow });
     this.#entries = [];
     this.#entriesBytes = 0;
     this.#sizeBytes += sizeBytes;
@@ -93,7 +93,7 @@ export class RecentWrites {
 
   /** Must be called before PD is asked for the timestamp that is passed to `note`. */
   asking(): void {
-    this.#isReplacedSinceAsking = false;
+    this.#isReplacedSinceTsRequest = false;
   }
 
   /** `freshTs` is above all commits that were missing from the buffer when it was requested. */
@@ -102,7 +102,7 @@ export class RecentWrites {
       this.#beganAt = freshTs;
       this.#spans.begin({ wholeAbove: freshTs, spans: [] });
     }
-    if (this.#isReplacedSinceAsking) return;
+    if (this.#isReplacedSinceTsRequest) return;
     for (const [regionId, ts] of this.#replacedAt) {
       if (ts === MAX_TS) this.#replacedAt.set(regionId, freshTs);
       else if (ts <= this.#droppedTs) {
@@ -115,7 +115,7 @@ export class RecentWrites {
   /** Records that a snapshot replaced a region's data, whose commits are therefore not in the buffer. */
   replaced(regionId: RegionId): void {
     this.#replacedAt.set(regionId, MAX_TS);
-    this.#isReplacedSinceAsking = true;
+    this.#isReplacedSinceTsRequest = true;
   }
 
   /** Records that `regionId` has taken over keys of `origin`. */
@@ -128,8 +128,8 @@ export class RecentWrites {
   restore({ wholeAbove, entries, summary }: Omit<PersistedWrites, 'checkpoint'>): void {
     this.#spans.begin(summary ?? { wholeAbove, spans: [] });
     this.#beganAt = wholeAbove;
-    this.#high = tsHigh(wholeAbove);
-    this.#low = tsLow(wholeAbove);
+    this.#newestTsHigh = tsHigh(wholeAbove);
+    this.#newestTsLow = tsLow(wholeAbove);
     for (const entry of entries) {
       const command = decodeCommand(entry);
       if (command.kind === 'write') this.add(entry, command.operations);

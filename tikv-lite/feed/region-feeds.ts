@@ -32,7 +32,14 @@ import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { AppliedWrite, committedVersions } from './committed-versions.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
-import { GATHER_MS, IDLE_MS, MAX_CHECKPOINTED_BYTES, MAX_KEPT_BYTES, MAX_SCANS, MAX_WAITING_BYTES } from './limits.ts';
+import {
+  BATCH_DELAY_MS,
+  IDLE_MS,
+  MAX_CHECKPOINTED_BYTES,
+  MAX_PERSISTED_BYTES,
+  MAX_SCANS,
+  MAX_WAITING_BYTES,
+} from './limits.ts';
 import {
   decodePersistedWrites,
   encodePersistedWrites,
@@ -46,10 +53,10 @@ import { type Backlog, Registration, type ResolvedState, StoreStream } from './s
 import { versionsAbove } from './version-scan.ts';
 
 /** A transaction is reported once it has held a region back for this long. */
-const HOLD_UP_MS = 500;
+const STALL_MS = 500;
 const RETRY_MS = 100;
 /** The pause per hibernated region between two leadership checks. */
-const PROOF_PAUSE_MS = 0.04;
+const LEADER_CHECK_PAUSE_MS = 0.04;
 
 /** What feeds need of a store. */
 export interface FeedSourceStore {
@@ -72,7 +79,7 @@ export interface RegionFeedsOptions {
   readonly waitingBytes?: number | undefined;
 }
 
-interface Joining {
+interface PendingRegistration {
   readonly stream: StoreStream;
   readonly request: FeedRegistration;
 }
@@ -82,7 +89,7 @@ export class RegionFeeds implements RegionObserver {
   readonly #recent: RecentWrites;
   readonly #streams = new Set<StoreStream>();
   readonly #subscribed = new Map<RegionId, Registration[]>();
-  #joining: Joining[] = [];
+  #pending: PendingRegistration[] = [];
   readonly #scanning = new Set<Registration>();
   readonly #decided = new DecidedTransactions();
   /** The total number of incremental scans. */
@@ -90,19 +97,19 @@ export class RegionFeeds implements RegionObserver {
   /** The total number of registrations dropped because their subscriber lagged. */
   refusals = 0;
   /** The record of the last checkpoint, without its entries. */
-  #kept: PersistedWrites | undefined;
+  #persisted: PersistedWrites | undefined;
   #store: FeedSourceStore | undefined;
-  #sleepers: HibernatedRegions | undefined;
+  #hibernated: HibernatedRegions | undefined;
   /** The subscribed regions that had no lease at the last check. */
   #asleep: RegionId[] = [];
-  #isProving = false;
+  #isConfirmingLeaders = false;
   #timer: TimerHandle | undefined;
   /** Whether the timer is set to the short batching delay instead of the idle interval. */
-  #isSoon = false;
-  #isAsking = false;
-  #asksAgain = false;
+  #isAdvanceScheduled = false;
+  #isFetchingTs = false;
+  #needsAnotherTs = false;
   /** A subscriber is waiting for a timestamp that was committed elsewhere. */
-  #isHurried = false;
+  #isUrgent = false;
   #isClosed = false;
 
   constructor(options: RegionFeedsOptions) {
@@ -113,7 +120,7 @@ export class RegionFeeds implements RegionObserver {
   /** Starts to serve subscribers. Before this call, changes are only recorded. */
   start(store: FeedSourceStore, sleepers?: HibernatedRegions): void {
     this.#store = store;
-    this.#sleepers = sleepers;
+    this.#hibernated = sleepers;
     this.#advance();
   }
 
@@ -125,7 +132,7 @@ export class RegionFeeds implements RegionObserver {
 
   connect(subscriber: FeedSubscriber): FeedStream {
     const decided: FeedStream['decided'] = (transaction) => {
-      if (this.#decided.note(transaction)) this.#soon();
+      if (this.#decided.note(transaction)) this.#advanceSoon();
     };
     const stream = new StoreStream(
       {
@@ -140,7 +147,7 @@ export class RegionFeeds implements RegionObserver {
         },
         closed: (closed) => {
           this.#streams.delete(closed);
-          this.#joining = this.#joining.filter((one) => one.stream !== closed);
+          this.#pending = this.#pending.filter((one) => one.stream !== closed);
         },
       },
       subscriber,
@@ -150,7 +157,7 @@ export class RegionFeeds implements RegionObserver {
       register: (request) => this.#join({ stream, request }),
       deregister: (requestId) => stream.deregister(requestId),
       hurry: () => {
-        this.#isHurried = true;
+        this.#isUrgent = true;
         this.#advance();
       },
       pushed: (transactions) => {
@@ -178,7 +185,7 @@ export class RegionFeeds implements RegionObserver {
     const kept = record && decodePersistedWrites(record).find((one) => one.checkpoint === checkpoint);
     if (kept === undefined) return;
     this.#recent.restore(kept);
-    this.#kept = this.#keep(checkpoint, 0);
+    this.#persisted = this.#keep(checkpoint, 0);
   }
 
   #keep(checkpoint: string, maxBytes: number): PersistedWrites | undefined {
@@ -188,10 +195,10 @@ export class RegionFeeds implements RegionObserver {
 
   /** Also keeps the previous record, because a crash may come before the new checkpoint is durable. */
   checkpoint(name: string, isLast: boolean): WriteOperation | undefined {
-    const kept = this.#keep(name, isLast ? MAX_KEPT_BYTES : MAX_CHECKPOINTED_BYTES);
+    const kept = this.#keep(name, isLast ? MAX_PERSISTED_BYTES : MAX_CHECKPOINTED_BYTES);
     if (kept === undefined) return undefined;
-    const value = encodePersistedWrites(this.#kept === undefined ? [kept] : [kept, this.#kept]);
-    this.#kept = this.#keep(name, 0);
+    const value = encodePersistedWrites(this.#persisted === undefined ? [kept] : [kept, this.#persisted]);
+    this.#persisted = this.#keep(name, 0);
     return { kind: 'put', key: persistedWritesKey, value };
   }
 
@@ -204,7 +211,7 @@ export class RegionFeeds implements RegionObserver {
     const write = new AppliedWrite(entry, operations, lock && new PrewrittenKeys(operations, lock));
     for (const registration of [...registrations])
       if (hasCommits || registration.large !== undefined) registration.stream.add(registration, write);
-    this.#soon();
+    this.#advanceSoon();
   }
 
   lostLeadership(regionId: RegionId): void {
@@ -241,37 +248,37 @@ export class RegionFeeds implements RegionObserver {
 
   // Timestamps.
 
-  #soon(): void {
-    if (this.#isSoon || this.#isClosed) return;
+  #advanceSoon(): void {
+    if (this.#isAdvanceScheduled || this.#isClosed) return;
     this.#timer?.cancel();
-    this.#isSoon = true;
-    this.#timer = this.#options.timers.after(GATHER_MS, () => this.#advance());
+    this.#isAdvanceScheduled = true;
+    this.#timer = this.#options.timers.after(BATCH_DELAY_MS, () => this.#advance());
   }
 
   /** Admits pending registrations, advances the resolved ts, and flushes the queued changes. */
   #advance(): void {
     if (this.#isClosed) return;
-    if (this.#isAsking) {
-      this.#asksAgain = true;
+    if (this.#isFetchingTs) {
+      this.#needsAnotherTs = true;
       return;
     }
-    this.#isAsking = true;
-    this.#asksAgain = false;
+    this.#isFetchingTs = true;
+    this.#needsAnotherTs = false;
     this.#recent.asking();
     const fresh = this.#options.oracle.getTs();
     if (!isPromise(fresh)) this.#advanceTo(fresh);
     else
       fresh.then(
         (ts) => this.#advanceTo(ts),
-        recoverWith(() => this.#askLater(RETRY_MS)),
+        recoverWith(() => this.#scheduleAdvance(RETRY_MS)),
       );
   }
 
   #advanceTo(freshTs: Ts): void {
     if (this.#isClosed) return;
     this.#recent.note(freshTs);
-    const joining = this.#joining;
-    this.#joining = [];
+    const joining = this.#pending;
+    this.#pending = [];
     for (const one of joining) this.#admit(one, freshTs);
     this.#asleep = [];
     const states = new Map<RegionId, ResolvedState | undefined>();
@@ -286,33 +293,33 @@ export class RegionFeeds implements RegionObserver {
       stream.resolve(stateOf);
       stream.flush();
     }
-    if (this.#isHurried && this.#asleep.length > 0) this.#prove();
-    this.#isHurried = false;
-    this.#askLater(this.#options.timers.coalesce?.(IDLE_MS) ?? IDLE_MS);
+    if (this.#isUrgent && this.#asleep.length > 0) this.#confirmLeaders();
+    this.#isUrgent = false;
+    this.#scheduleAdvance(this.#options.timers.coalesce?.(IDLE_MS) ?? IDLE_MS);
   }
 
-  #askLater(delayMs: number): void {
-    this.#isAsking = false;
-    this.#isSoon = false;
+  #scheduleAdvance(delayMs: number): void {
+    this.#isFetchingTs = false;
+    this.#isAdvanceScheduled = false;
     this.#timer?.cancel();
-    if (this.#asksAgain) this.#soon();
+    if (this.#needsAnotherTs) this.#advanceSoon();
     else if (this.#streams.size > 0) this.#timer = this.#options.timers.after(delayMs, () => this.#advance());
   }
 
   /** Confirms the leadership of hibernated regions, using at most 5 % of a core. */
-  #prove(): void {
-    if (this.#sleepers === undefined || this.#isProving) return;
-    this.#isProving = true;
+  #confirmLeaders(): void {
+    if (this.#hibernated === undefined || this.#isConfirmingLeaders) return;
+    this.#isConfirmingLeaders = true;
     const over = (): void => {
-      this.#isProving = false;
+      this.#isConfirmingLeaders = false;
     };
-    const pauseMs = this.#asleep.length * PROOF_PAUSE_MS;
-    this.#sleepers.prove(this.#asleep).then(() => this.#options.timers.after(pauseMs, over), over);
+    const pauseMs = this.#asleep.length * LEADER_CHECK_PAUSE_MS;
+    this.#hibernated.prove(this.#asleep).then(() => this.#options.timers.after(pauseMs, over), over);
   }
 
   /** Called when the leadership of hibernated regions was confirmed up to a later timestamp. */
   proved(): void {
-    if (this.#streams.size > 0) this.#soon();
+    if (this.#streams.size > 0) this.#advanceSoon();
   }
 
   /**
@@ -340,17 +347,17 @@ export class RegionFeeds implements RegionObserver {
     if (!replica.hasLease) this.#asleep.push(regionId);
     const ts = replica.hasLease
       ? host.resolvedTs(regionId, freshTs, except)
-      : (this.#sleepers?.safe.of(replica) ?? NO_TS);
+      : (this.#hibernated?.safe.of(replica) ?? NO_TS);
     if (ts === NO_TS) return undefined;
-    const isHeldUp = physicalMsOf(freshTs) - physicalMsOf(ts) >= HOLD_UP_MS;
+    const isHeldUp = physicalMsOf(freshTs) - physicalMsOf(ts) >= STALL_MS;
     return { ts, holder: isHeldUp ? host.region(regionId)?.pending.oldestTransaction(except) : undefined };
   }
 
   // Registrations.
 
-  #join(joining: Joining): void {
+  #join(joining: PendingRegistration): void {
     if (!this.#streams.has(joining.stream)) return;
-    this.#joining.push(joining);
+    this.#pending.push(joining);
     this.#advance();
   }
 
@@ -359,7 +366,7 @@ export class RegionFeeds implements RegionObserver {
     stream.flush();
   }
 
-  #admit(joining: Joining, freshTs: Ts): void {
+  #admit(joining: PendingRegistration, freshTs: Ts): void {
     const { stream, request } = joining;
     const { regionId, range, after } = request;
     const replica = this.#openStore().region(regionId);
@@ -373,13 +380,13 @@ export class RegionFeeds implements RegionObserver {
       return;
     }
     const state = replica?.hasLease === true ? this.#resolvedState(regionId, freshTs) : undefined;
-    if (replica === undefined || state === undefined || !isKnownAs(replica, request)) {
+    if (replica === undefined || state === undefined || !matchesEpoch(replica, request)) {
       this.#refuse(stream, request, refusal(replica, request));
       return;
     }
     const recent = this.#recent.since(regionId, after);
     if (recent === undefined && this.#scanning.size >= MAX_SCANS) {
-      this.#joining.push(joining);
+      this.#pending.push(joining);
       return;
     }
     const { engine } = this.#openStore();
@@ -412,7 +419,7 @@ export class RegionFeeds implements RegionObserver {
     const others = this.#subscribed.get(regionId)?.filter((one) => one !== registration) ?? [];
     if (others.length > 0) this.#subscribed.set(regionId, others);
     else this.#subscribed.delete(regionId);
-    if (this.#scanning.delete(registration) && this.#joining.length > 0) this.#soon();
+    if (this.#scanning.delete(registration) && this.#pending.length > 0) this.#advanceSoon();
   }
 }
 
@@ -440,7 +447,7 @@ async function* changesOf(entries: readonly Uint8Array[]): AsyncGenerator<readon
   }
 }
 
-function isKnownAs(replica: RegionReplica, { epochVersion, range }: FeedRegistration): boolean {
+function matchesEpoch(replica: RegionReplica, { epochVersion, range }: FeedRegistration): boolean {
   const { start, end } = replica.regionRange;
   return replica.epoch.version === epochVersion && range.start >= start && endOf(range) <= endOf({ start, end });
 }
@@ -451,7 +458,7 @@ function refusal(replica: RegionReplica | undefined, request: FeedRegistration):
   if (replica === undefined) return new RegionError('region-not-found', regionId, 'the region is not on this store');
   const { leader, region } = replica;
   if (!replica.isLeader) return new RegionError('not-leader', regionId, 'the region has another leader', { leader });
-  if (!isKnownAs(replica, request))
+  if (!matchesEpoch(replica, request))
     return new RegionError('epoch-not-match', regionId, 'the region has changed', { currentRegions: [region] });
   return new RegionError('max-timestamp-not-synced', regionId, 'the region is not served yet');
 }

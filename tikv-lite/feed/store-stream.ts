@@ -15,7 +15,7 @@ import { RegionError } from '../raftstore/region-kv.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { AppliedWrite, FoundChange } from './committed-versions.ts';
 import { LargeTransactions } from './large-transactions.ts';
-import { MAX_BYTES_AT_ONCE, MAX_CHANGES_AT_ONCE, PREWRITE_WEIGHT } from './limits.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, PREWRITE_WEIGHT } from './limits.ts';
 import type {
   DecidedTransaction,
   FeedEvent,
@@ -240,7 +240,7 @@ export class StoreStream {
     let count = 0;
     let at = 0;
     let bytes = 0;
-    for (; at < this.#waiting.length && count < MAX_CHANGES_AT_ONCE && bytes < MAX_BYTES_AT_ONCE; at++) {
+    for (; at < this.#waiting.length && count < MAX_BATCH_CHANGES && bytes < MAX_BATCH_BYTES; at++) {
       const item = this.#waiting[at] as WaitingWrite | FeedEvent;
       if (!('write' in item)) {
         if (item.kind === 'resolved') this.#untakenTimestamps--;

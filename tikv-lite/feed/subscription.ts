@@ -20,23 +20,23 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import type { IsWanted } from '../client/settle-locks.ts';
+import type { ShouldContinue } from '../client/settle-locks.ts';
 import { isIndexKey } from '../mvcc/index-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import {
-  ChangesGone,
+  ChangesCollectedError,
   type CommittedChange,
-  type FeedHoldUp,
   type FeedRequest,
+  type FeedStall,
   type FeedSubscription,
 } from './change-feed.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
-import { findHoldUp } from './hold-up.ts';
+import { findStall } from './hold-up.ts';
 import {
+  BATCH_DELAY_MS,
   FAILURES_BEFORE_WARNING,
-  GATHER_MS,
   MAX_RETRY_MS,
-  SETTLE_MS,
+  RESOLVE_LOCKS_MS,
   STALL_CHECK_MS,
   WARNING_INTERVAL_MS,
 } from './limits.ts';
@@ -52,7 +52,7 @@ import type {
 import { type BufferedChanges, Registered, SubscribedRange } from './subscribed-range.ts';
 
 /** A region with the store that is believed to lead it. */
-export interface LedRegion {
+export interface RegionAtLeader {
   readonly region: Region;
   /** Its user keys. */
   readonly range: KeyRange;
@@ -62,7 +62,7 @@ export interface LedRegion {
 /** Where regions are, and how their stores are reached. */
 export interface FeedStores {
   /** Returns the regions that overlap the range and have a leader, in key order. */
-  regionsIn(range: KeyRange): ValueOrPromise<readonly LedRegion[]>;
+  regionsIn(range: KeyRange): ValueOrPromise<readonly RegionAtLeader[]>;
   connect(storeId: StoreId, subscriber: FeedSubscriber): FeedStream;
   /** Versions at or below it may be gone. */
   gcSafePoint(): ValueOrPromise<Ts>;
@@ -70,7 +70,7 @@ export interface FeedStores {
    * Resolves the locks of finished or dead transactions that started at or below `upTo`. Returns the live ones, each
    * with the timestamp above which it will commit.
    */
-  settleLocks(range: KeyRange, upTo: Ts, isWanted: IsWanted): Promise<readonly PushedTransaction[]>;
+  settleLocks(range: KeyRange, upTo: Ts, isWanted: ShouldContinue): Promise<readonly PushedTransaction[]>;
   /** Set if the stores are TiKV. `pendingBytes` is the memory limit for a subscription's uncommitted prewrites. */
   readonly tikv?: { readonly pendingBytes: number } | undefined;
   readonly logger?: Logger | undefined;
@@ -104,16 +104,16 @@ export class Subscription implements FeedSubscription {
   /** The parts that are waiting to be registered. */
   readonly #unregistered = new Set<SubscribedRange>();
   #ready: SubscribedRange[] = [];
-  #isPlacing = false;
+  #isLocating = false;
   #requests = 0;
   #resolvedTs: Ts;
   /** The greatest commit_ts that was handed over. */
   #deliveredTs: Ts;
   #waiters: Waiter[] = [];
-  #hurryTimer: TimerHandle | undefined;
-  #hurryMs = GATHER_MS;
+  #tsRequestTimer: TimerHandle | undefined;
+  #tsRequestDelayMs = BATCH_DELAY_MS;
   /** Set while the listener is processing changes. */
-  #taking: Promise<void> | undefined;
+  #processing: Promise<void> | undefined;
   #end: Error | undefined;
   /** Set for a while after a warning about failed registrations. */
   #warningPause: TimerHandle | undefined;
@@ -132,18 +132,18 @@ export class Subscription implements FeedSubscription {
       this.#unregistered.add(part);
       this.#ready.push(part);
     }
-    timers.nextTurn(() => this.#place());
+    timers.nextTurn(() => this.#startLocating());
     if (stores.tikv === undefined) return;
     this.#prewriteMemory = new PrewriteMemory(stores.tikv.pendingBytes, request.temporaryFiles);
-    this.#settleStalled();
+    this.#resolveStalledLocks();
   }
 
   get resolvedTs(): Ts {
     return this.#resolvedTs;
   }
 
-  get holdUp(): FeedHoldUp | undefined {
-    return findHoldUp(this.#resolvedTs, this.#unregistered, this.#registered.values());
+  get holdUp(): FeedStall | undefined {
+    return findStall(this.#resolvedTs, this.#unregistered, this.#registered.values());
   }
 
   reach(ts: Ts): Promise<void> {
@@ -151,8 +151,8 @@ export class Subscription implements FeedSubscription {
     if (this.#resolvedTs >= ts) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#waiters.push({ ts, resolve, reject });
-      this.#hurryMs = GATHER_MS;
-      this.#hurry();
+      this.#tsRequestDelayMs = BATCH_DELAY_MS;
+      this.#requestResolvedTs();
     });
   }
 
@@ -170,7 +170,7 @@ export class Subscription implements FeedSubscription {
   #finish(reason: Error): void {
     if (this.#end !== undefined) return;
     this.#end = reason;
-    this.#hurryTimer?.cancel();
+    this.#tsRequestTimer?.cancel();
     this.#stallTimer?.cancel();
     this.#warningPause?.cancel();
     for (const stream of this.#streams.values()) stream.close();
@@ -182,18 +182,18 @@ export class Subscription implements FeedSubscription {
 
   // Registrations.
 
-  #place(): void {
-    if (this.#isPlacing || this.#end !== undefined) return;
-    this.#isPlacing = true;
-    this.#placeAll().then(
+  #startLocating(): void {
+    if (this.#isLocating || this.#end !== undefined) return;
+    this.#isLocating = true;
+    this.#locateAll().then(
       () => {
-        this.#isPlacing = false;
+        this.#isLocating = false;
       },
       (error: unknown) => this.#fail(error),
     );
   }
 
-  async #placeAll(): Promise<void> {
+  async #locateAll(): Promise<void> {
     while (this.#ready.length > 0 && this.#end === undefined) {
       const parts = this.#ready.splice(0).sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
       const safePoint = await this.#safePoint();
@@ -205,7 +205,7 @@ export class Subscription implements FeedSubscription {
       for (let at = 0; at < parts.length; ) {
         const first = at++;
         while (at < parts.length && parts[at - 1]?.range.end === parts[at]?.range.start) at++;
-        await this.#placeTogether(parts.slice(first, at));
+        await this.#locateBatch(parts.slice(first, at));
       }
     }
   }
@@ -221,7 +221,7 @@ export class Subscription implements FeedSubscription {
   }
 
   /** Registers adjacent parts. Ranges without a leader are retried later. */
-  async #placeTogether(parts: readonly SubscribedRange[]): Promise<void> {
+  async #locateBatch(parts: readonly SubscribedRange[]): Promise<void> {
     const whole = { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end };
     const found = this.#stores.regionsIn(whole);
     const regions = isPromise(found) ? await found.catch(recoverWith(() => [])) : found;
@@ -248,14 +248,14 @@ export class Subscription implements FeedSubscription {
 
   #retry(part: SubscribedRange, reason: string): void {
     this.#unregistered.add(part);
-    const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, GATHER_MS * 2 ** (part.failures - 1));
+    const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, BATCH_DELAY_MS * 2 ** (part.failures - 1));
     part.failures++;
     part.lastFailure = reason;
     if (part.failures >= FAILURES_BEFORE_WARNING) this.#warn(part);
     this.#timers.after(delayMs, () => {
       if (this.#end !== undefined) return;
       this.#ready.push(part);
-      this.#place();
+      this.#startLocating();
     });
   }
 
@@ -270,7 +270,7 @@ export class Subscription implements FeedSubscription {
     );
   }
 
-  #register({ region, range: regionRange, storeId }: LedRegion, parts: readonly SubscribedRange[]): void {
+  #register({ region, range: regionRange, storeId }: RegionAtLeader, parts: readonly SubscribedRange[]): void {
     const stream = this.#streams.get(storeId) ?? this.#connect(storeId);
     const requestId = ++this.#requests;
     const { regionId, epoch } = region;
@@ -290,7 +290,7 @@ export class Subscription implements FeedSubscription {
 
   #connect(storeId: StoreId): FeedStream {
     const stream = this.#stores.connect(storeId, {
-      take: (events) => this.#take(events),
+      take: (events) => this.#handleEvents(events),
       lost: (error) => {
         if (this.#streams.get(storeId) !== stream) return;
         this.#streams.delete(storeId);
@@ -312,21 +312,21 @@ export class Subscription implements FeedSubscription {
   // Events from stores.
 
   /** Processes batches one at a time, whichever store they come from. */
-  #take(events: readonly FeedEvent[]): ValueOrPromise<void> {
+  #handleEvents(events: readonly FeedEvent[]): ValueOrPromise<void> {
     if (this.#end !== undefined) return undefined;
-    if (this.#taking !== undefined) return this.#taking.then(() => this.#take(events));
+    if (this.#processing !== undefined) return this.#processing.then(() => this.#handleEvents(events));
     try {
       const received = this.#applyEvents(events);
       const taken = this.#deliverChanges(received);
       if (!isPromise(taken)) return this.#deliverResolvedTs();
-      this.#taking = taken.then(
+      this.#processing = taken.then(
         () => {
-          this.#taking = undefined;
+          this.#processing = undefined;
           this.#deliverResolvedTs();
         },
         (error: unknown) => this.#fail(error),
       );
-      return this.#taking;
+      return this.#processing;
     } catch (error) {
       this.#fail(error);
     }
@@ -335,10 +335,10 @@ export class Subscription implements FeedSubscription {
   #deliverChanges({ changes, committed, written }: Received): ValueOrPromise<void> {
     const taken = changes.length > 0 ? this.#request.listener.changes(changes) : undefined;
     if (committed.length === 0 && written.length === 0) return taken;
-    return this.#handOver(committed, isPromise(taken) ? [...written, taken] : written);
+    return this.#deliverBuffered(committed, isPromise(taken) ? [...written, taken] : written);
   }
 
-  async #handOver(committed: readonly BufferedChanges[], before: readonly Promise<void>[]): Promise<void> {
+  async #deliverBuffered(committed: readonly BufferedChanges[], before: readonly Promise<void>[]): Promise<void> {
     try {
       await Promise.all(before);
       const { listener } = this.#request;
@@ -386,12 +386,12 @@ export class Subscription implements FeedSubscription {
         if (waits !== undefined) written.push(waits);
       } else if (event.kind === 'decided') {
         registered.decided(event.transaction);
-        this.#spread(event.transaction);
+        this.#broadcastDecision(event.transaction);
       } else if (event.kind === 'unlocked') registered.unlocked(event.startTs);
       else if (event.kind === 'initialized') {
         registered.initialized();
         scanned.push(registered);
-      } else if (event.kind === 'held-up') this.#heldUp(registered, event.transaction);
+      } else if (event.kind === 'held-up') this.#onStalled(registered, event.transaction);
       else this.#unregister(registered, `store ${registered.storeId}: ${event.error.message}`);
     }
     if (scanned.length > 0) this.#verify(scanned);
@@ -425,12 +425,13 @@ export class Subscription implements FeedSubscription {
       }
       requireHistory(parts, safePoint);
       registered.isVerified = true;
-      if (withheldTs !== undefined) void this.#take([{ kind: 'resolved', ts: withheldTs, requestIds: [requestId] }]);
+      if (withheldTs !== undefined)
+        void this.#handleEvents([{ kind: 'resolved', ts: withheldTs, requestIds: [requestId] }]);
     }
   }
 
   /** Forwards a commit to all stores, because those without the primary do not know it yet. */
-  #spread(transaction: DecidedTransaction): void {
+  #broadcastDecision(transaction: DecidedTransaction): void {
     if (transaction.commitTs > this.#deliveredTs) this.#deliveredTs = transaction.commitTs;
     if (this.#decided.note(transaction)) for (const stream of this.#streams.values()) stream.decided(transaction);
   }
@@ -439,17 +440,17 @@ export class Subscription implements FeedSubscription {
    * Starts lock resolution for a transaction that holds a region back. A live one is waited for, and a dead one is
    * cleared.
    */
-  #heldUp(registered: Registered, holder: OpenTransaction | undefined): void {
+  #onStalled(registered: Registered, holder: OpenTransaction | undefined): void {
     registered.holder = holder;
-    if (!registered.isSettling) this.#settle(registered);
+    if (!registered.isSettling) this.#resolveLocks(registered);
   }
 
-  #settle(registered: Registered): void {
+  #resolveLocks(registered: Registered): void {
     const { holder, regionRange, requestId } = registered;
     registered.isSettling = holder !== undefined;
     if (holder === undefined || this.#registered.get(requestId) !== registered) return;
     const again = (): void => {
-      this.#timers.after(SETTLE_MS, () => this.#settle(registered));
+      this.#timers.after(RESOLVE_LOCKS_MS, () => this.#resolveLocks(registered));
     };
     // A transaction streamed at prewrite time stops blocking once it is decided, and its owner clears the locks at half
     // the cost.
@@ -464,10 +465,10 @@ export class Subscription implements FeedSubscription {
    * Resolves the locks of dead transactions in the regions whose resolved ts has stopped, as TiCDC does. TiKV ignores a
    * pushed min_commit_ts, so a live transaction has to be waited for.
    */
-  #settleStalled(): void {
-    this.#stallTimer = this.#timers.after(STALL_CHECK_MS, () => this.#settleStalled());
+  #resolveStalledLocks(): void {
+    this.#stallTimer = this.#timers.after(STALL_CHECK_MS, () => this.#resolveStalledLocks());
     // While the listener applies backpressure, resolved timestamps wait in the streams.
-    if (this.#taking !== undefined) return;
+    if (this.#processing !== undefined) return;
     for (const registered of this.#registered.values()) {
       const upTo = registered.stalledUpTo();
       registered.isStalled = upTo !== undefined;
@@ -489,31 +490,31 @@ export class Subscription implements FeedSubscription {
       for (const { resolvedTs } of parts) if (resolvedTs < least) least = resolvedTs;
     if (least > this.#resolvedTs && least !== MAX_TS) {
       this.#resolvedTs = least;
-      this.#hurryMs = GATHER_MS;
+      this.#tsRequestDelayMs = BATCH_DELAY_MS;
       this.#request.listener.resolved(least);
       const reached = this.#waiters.filter(({ ts }) => ts <= least);
       if (reached.length > 0) this.#waiters = this.#waiters.filter(({ ts }) => ts > least);
       for (const { resolve } of reached) resolve();
     }
-    if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurryLater();
+    if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#scheduleTsRequest();
   }
 
   // Requests for an early resolved ts.
 
   /** Idle regions would otherwise send their resolved ts only every few seconds. */
-  #hurryLater(): void {
-    if (this.#hurryTimer !== undefined || this.#stores.tikv !== undefined) return;
-    this.#hurryTimer = this.#timers.after(this.#hurryMs, () => {
-      this.#hurryTimer = undefined;
-      this.#hurryMs = Math.min(MAX_RETRY_MS, this.#hurryMs * 2);
-      if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurry();
+  #scheduleTsRequest(): void {
+    if (this.#tsRequestTimer !== undefined || this.#stores.tikv !== undefined) return;
+    this.#tsRequestTimer = this.#timers.after(this.#tsRequestDelayMs, () => {
+      this.#tsRequestTimer = undefined;
+      this.#tsRequestDelayMs = Math.min(MAX_RETRY_MS, this.#tsRequestDelayMs * 2);
+      if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#requestResolvedTs();
     });
   }
 
-  #hurry(): void {
+  #requestResolvedTs(): void {
     if (this.#stores.tikv !== undefined) return;
     for (const stream of this.#streams.values()) stream.hurry();
-    this.#hurryLater();
+    this.#scheduleTsRequest();
   }
 }
 
@@ -521,5 +522,5 @@ export class Subscription implements FeedSubscription {
 function requireHistory(parts: readonly SubscribedRange[], safePoint: Ts): void {
   const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
   if (oldest < safePoint)
-    throw new ChangesGone(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);
+    throw new ChangesCollectedError(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);
 }

@@ -100,7 +100,7 @@ class TikvOnlyStream implements FeedStream {
       take: (events) => {
         for (const event of events) this.#takeInner(event);
       },
-      lost: (error) => this.#lose(error),
+      lost: (error) => this.#failStream(error),
     });
     this.#timer = this.#scheduleResolvedTs();
   }
@@ -123,7 +123,7 @@ class TikvOnlyStream implements FeedStream {
 
   /** TiKV panics when it receives a NotifyTxnStatus request. This store only ends the stream. */
   hurry(): void {
-    this.#lose(new Error('a store in the TiKV-only mode accepts no NotifyTxnStatus request'));
+    this.#failStream(new Error('a store in the TiKV-only mode accepts no NotifyTxnStatus request'));
   }
 
   pushed(): void {
@@ -160,7 +160,7 @@ class TikvOnlyStream implements FeedStream {
     }
   }
 
-  #lose(error: unknown): void {
+  #failStream(error: unknown): void {
     if (this.#isClosed) return;
     this.close();
     this.#subscriber.lost(error);
@@ -273,7 +273,7 @@ class TikvOnlyStream implements FeedStream {
 
   /** A failure ends the stream. The remaining steps still run, because they release snapshots. */
   #attempt(work: () => Promise<void>): Promise<void> {
-    return work().catch((error: unknown) => this.#lose(error));
+    return work().catch((error: unknown) => this.#failStream(error));
   }
 }
 

@@ -18,7 +18,7 @@ import { DATA_FAMILY, familyRange, HISTORY_FAMILY, historyRange, plainUserKey } 
 import { tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import { commitTsOf, isCommittedAfter, isPut, isVersion, orderOf, startTsOf, valueBytesOf } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { MAX_CHANGES_AT_ONCE, SCAN_PAGE } from './limits.ts';
+import { MAX_BATCH_CHANGES, SCAN_PAGE } from './limits.ts';
 
 /** Yields the changes in batches, newest first within a key. An empty batch only shows progress. */
 export async function* versionsAbove(
@@ -49,7 +49,7 @@ async function* versionsIn(
         const older: Uint8Array | undefined = isPromise(next) ? await next : next;
         found.push(changeOf(key, version, older));
         version = older !== undefined && isCommittedAfter(older, high, low) ? older : undefined;
-        if (found.length < MAX_CHANGES_AT_ONCE) continue;
+        if (found.length < MAX_BATCH_CHANGES) continue;
         yield found;
         found = [];
       }

@@ -18,7 +18,7 @@ const MAX_SPANS = 512;
 /** The length to which the bounds of a span are truncated. */
 const BOUND_LENGTH = 32;
 /** Keys with the same prefix of this length share a span. Any length would be correct. */
-const KIND_LENGTH = DATA_FAMILY.length + HANDLE_START;
+const GROUP_PREFIX_LENGTH = DATA_FAMILY.length + HANDLE_START;
 
 /** From `first` to all keys that begin with `last`. */
 export interface WrittenSpan {
@@ -41,7 +41,7 @@ interface OpenSpan {
 }
 
 export class WrittenSpans {
-  #wholeAbove = MAX_TS;
+  #completeAboveTs = MAX_TS;
   /** The newest timestamp of dropped spans and of commits that arrived by snapshot. */
   #missedTs = NO_TS;
   readonly #closed: WrittenSpan[] = [];
@@ -50,7 +50,7 @@ export class WrittenSpans {
 
   /** Sets the summary of the commits before the first entry. */
   begin({ wholeAbove, spans }: SpanSummary): void {
-    this.#wholeAbove = wholeAbove;
+    this.#completeAboveTs = wholeAbove;
     this.#closed.unshift(...spans);
     this.#close();
   }
@@ -63,7 +63,7 @@ export class WrittenSpans {
   /** The `d` keys from `first` to `last` have versions of the same commit as `record`. */
   note(first: Key, last: Key, record: Uint8Array): void {
     if (first === last ? isIndexKey(first, DATA_FAMILY.length) : areIndexKeys(first, last, DATA_FAMILY.length)) return;
-    const kind = first.slice(0, KIND_LENGTH);
+    const kind = first.slice(0, GROUP_PREFIX_LENGTH);
     const newestTs = commitTsOf(record);
     const span = this.#open.get(kind);
     if (span === undefined) {
@@ -83,7 +83,7 @@ export class WrittenSpans {
   }
 
   get summary(): SpanSummary {
-    const wholeAbove = this.#missedTs > this.#wholeAbove ? this.#missedTs : this.#wholeAbove;
+    const wholeAbove = this.#missedTs > this.#completeAboveTs ? this.#missedTs : this.#completeAboveTs;
     return { wholeAbove, spans: [...this.#closed, ...Array.from(this.#open.values(), closed)] };
   }
 

@@ -5,7 +5,7 @@
 /**
  * The number of offsets per entry: the start and end of its key and its value. The value of a deletion starts at −1.
  */
-export const PLACES = 4;
+export const ENTRY_OFFSETS = 4;
 
 export const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
@@ -23,19 +23,19 @@ export interface Entries {
 }
 
 /** The location of a key in a buffer. */
-export interface KeyPlace {
+export interface KeySlice {
   readonly view: DataView;
   readonly keyStart: number;
   readonly keyEnd: number;
 }
 
 /** Both are known to begin with the same `shared` bytes. */
-export function compareKeys(a: KeyPlace, b: KeyPlace, shared: number): number {
+export function compareKeys(a: KeySlice, b: KeySlice, shared: number): number {
   return compareWith(a.view, a.keyStart, a.keyEnd, b, shared);
 }
 
 /** Compares four bytes at a time until they differ. */
-export function compareWith(view: DataView, start: number, end: number, key: KeyPlace, shared: number): number {
+export function compareWith(view: DataView, start: number, end: number, key: KeySlice, shared: number): number {
   const { view: other, keyStart } = key;
   const longer = end - start - (key.keyEnd - keyStart);
   const shorter = longer < 0 ? end - start : key.keyEnd - keyStart;
@@ -68,7 +68,7 @@ export function compareBytes(
 }
 
 /** Returns the first of the sorted entries from `from` up to `end` whose key is at least `key`, or `end`. */
-export function findEntry(entries: Entries, key: KeyPlace, from: number, end: number): number {
+export function findEntry(entries: Entries, key: KeySlice, from: number, end: number): number {
   return search(entries, key, from, end, 0);
 }
 
@@ -76,7 +76,7 @@ export function findEntry(entries: Entries, key: KeyPlace, from: number, end: nu
  * Returns the first entry after `from` and before `end` whose key is at least `key`, or `end`. All keys share their
  * first `shared` bytes. It uses galloping search, with fast paths for the next entry and for none.
  */
-export function findNext(entries: Entries, key: KeyPlace, from: number, end: number, shared: number): number {
+export function findNext(entries: Entries, key: KeySlice, from: number, end: number, shared: number): number {
   let low = from + 1;
   if (low >= end || !isBelow(entries, low, key, shared)) return low;
   if (isBelow(entries, end - 1, key, shared)) return end;
@@ -88,7 +88,7 @@ export function findNext(entries: Entries, key: KeyPlace, from: number, end: num
   }
 }
 
-function search(entries: Entries, key: KeyPlace, from: number, end: number, shared: number): number {
+function search(entries: Entries, key: KeySlice, from: number, end: number, shared: number): number {
   // Not `partitionPoint`, because its callback would slow down the inner loop of a scan.
   let low = from;
   let high = end;
@@ -100,11 +100,11 @@ function search(entries: Entries, key: KeyPlace, from: number, end: number, shar
   return low;
 }
 
-function isBelow(entries: Entries, entry: number, key: KeyPlace, shared: number): boolean {
+function isBelow(entries: Entries, entry: number, key: KeySlice, shared: number): boolean {
   return compareEntry(entries, entry, key, shared) < 0;
 }
 
-export function compareEntry({ view, places }: Entries, entry: number, key: KeyPlace, shared: number): number {
-  const at = PLACES * entry;
+export function compareEntry({ view, places }: Entries, entry: number, key: KeySlice, shared: number): number {
+  const at = ENTRY_OFFSETS * entry;
   return compareWith(view, places[at]!, places[at + 1]!, key, shared);
 }

@@ -3,7 +3,7 @@
 import { DiskError, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
-import { keyByKey } from './sorted-batch.ts';
+import { toKeyOperations } from './sorted-batch.ts';
 import { TombstoneRanges } from './tombstone-ranges.ts';
 
 function scanTree(tree: KeyTree<Uint8Array>, range: KeyRange, limit: number, reverse: boolean): KvPair[] {
@@ -71,7 +71,7 @@ export class MemoryEngine implements KvEngine {
   /** A synchronous `write`. */
   apply(operations: readonly WriteOperation[]): void {
     this.#assertOpen();
-    for (const operation of keyByKey(operations)) {
+    for (const operation of toKeyOperations(operations)) {
       if (operation.kind === 'put') this.#tree.set(operation.key, operation.value);
       else this.#tree.delete(operation.key);
     }

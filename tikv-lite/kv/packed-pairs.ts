@@ -6,7 +6,7 @@
 
 import { copyBytes, type Key, type KvPair, viewOf } from '../../base/index.ts';
 import { giveBackMemory, takeMemory } from './buffer-pool.ts';
-import { type Entries, NO_VIEW, PLACES } from './entries.ts';
+import { ENTRY_OFFSETS, type Entries, NO_VIEW } from './entries.ts';
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_PAIRS = 1024;
@@ -15,11 +15,11 @@ const FIRST_BYTES = 256 << 10;
 /**
  * Returns whether the entries are nearly contiguous between the first and the last. In a memtable they may be in any order.
  */
-function areTogether(places: Int32Array, from: number, to: number): boolean {
-  const start = places[PLACES * from]!;
-  const end = places[PLACES * to - 1]!;
+function areContiguous(places: Int32Array, from: number, to: number): boolean {
+  const start = places[ENTRY_OFFSETS * from]!;
+  const end = places[ENTRY_OFFSETS * to - 1]!;
   let length = 0;
-  for (let i = PLACES * from; i < PLACES * to; i += PLACES) {
+  for (let i = ENTRY_OFFSETS * from; i < ENTRY_OFFSETS * to; i += ENTRY_OFFSETS) {
     if (places[i]! < start || places[i + 3]! > end) return false;
     length += places[i + 3]! - places[i]!;
   }
@@ -30,7 +30,7 @@ export class PackedPairs {
   bytes: Buffer = NOTHING;
   #view = NO_VIEW;
   /** The owner of the bytes, unless the page has its own. */
-  #lender: Entries | undefined;
+  #borrowedFrom: Entries | undefined;
   /** The bytes in use, including gaps between pairs. */
   #filled = 0;
   count = 0;
@@ -38,7 +38,7 @@ export class PackedPairs {
   places: Int32Array;
 
   constructor(expectedPairs = FIRST_PAIRS) {
-    this.places = new Int32Array(PLACES * expectedPairs);
+    this.places = new Int32Array(ENTRY_OFFSETS * expectedPairs);
   }
 
   /** The bytes in use, roughly the size of the pairs. */
@@ -49,15 +49,15 @@ export class PackedPairs {
   /** Returns the page's memory to the pool, after which its bytes must not be read. Calling it is optional. */
   release(): void {
     this.count = 0;
-    if (this.#lender !== undefined) this.#lender.release?.();
+    if (this.#borrowedFrom !== undefined) this.#borrowedFrom.release?.();
     else if (this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
-    this.#lender = undefined;
+    this.#borrowedFrom = undefined;
     this.bytes = NOTHING;
   }
 
   /** Reserves space and returns its offset. This may replace `bytes`. */
   reserve(length: number): number {
-    if (this.#lender !== undefined) this.#moveIn(this.#lender);
+    if (this.#borrowedFrom !== undefined) this.#copyBorrowed(this.#borrowedFrom);
     const at = this.#filled;
     this.#filled += length;
     if (this.#filled > this.bytes.length) {
@@ -79,41 +79,41 @@ export class PackedPairs {
 
   /** Adds slots for more pairs, and returns the index in `places` at which the caller fills them in. */
   extend(pairs: number): number {
-    this.#makeRoom(pairs);
+    this.#ensureCapacity(pairs);
     this.count += pairs;
-    return PLACES * (this.count - pairs);
+    return ENTRY_OFFSETS * (this.count - pairs);
   }
 
   /** Adds the entries `from` … `to` − 1 without deletions. They are not copied while all come from one buffer. */
   addEntries(entries: Entries, from: number, to: number): void {
     const { bytes, view, places } = entries;
-    if (to === from + 1 && places[PLACES * from + 2]! < 0) return;
+    if (to === from + 1 && places[ENTRY_OFFSETS * from + 2]! < 0) return;
     if (this.bytes === NOTHING) {
       this.bytes = bytes;
       this.#view = view;
-      this.#lender = entries;
+      this.#borrowedFrom = entries;
       entries.hold?.();
     }
-    this.#makeRoom(to - from);
-    if (this.#lender === entries) this.#addPlaces(places, from, to, 0);
+    this.#ensureCapacity(to - from);
+    if (this.#borrowedFrom === entries) this.#addOffsets(places, from, to, 0);
     else this.#copy(view, places, from, to);
   }
 
   #copy(view: DataView, places: Int32Array, from: number, to: number): void {
-    const start = places[PLACES * from]!;
-    const end = places[PLACES * to - 1]!;
+    const start = places[ENTRY_OFFSETS * from]!;
+    const end = places[ENTRY_OFFSETS * to - 1]!;
     // Copy scattered entries individually, to leave out the bytes between them.
-    if (to - from > 1 && !areTogether(places, from, to)) {
+    if (to - from > 1 && !areContiguous(places, from, to)) {
       for (let entry = from; entry < to; entry++) this.#copy(view, places, entry, entry + 1);
       return;
     }
-    this.#addPlaces(places, from, to, this.append(view, start, end) - start);
+    this.#addOffsets(places, from, to, this.append(view, start, end) - start);
   }
 
-  #addPlaces(others: Int32Array, from: number, to: number, shift: number): void {
+  #addOffsets(others: Int32Array, from: number, to: number, shift: number): void {
     const { places } = this;
-    let at = PLACES * this.count;
-    for (let i = PLACES * from; i < PLACES * to; i += PLACES) {
+    let at = ENTRY_OFFSETS * this.count;
+    for (let i = ENTRY_OFFSETS * from; i < ENTRY_OFFSETS * to; i += ENTRY_OFFSETS) {
       const valueStart = others[i + 2]!;
       if (valueStart < 0) continue;
       places[at++] = others[i]! + shift;
@@ -121,11 +121,11 @@ export class PackedPairs {
       places[at++] = valueStart + shift;
       places[at++] = others[i + 3]! + shift;
     }
-    this.count = at / PLACES;
+    this.count = at / ENTRY_OFFSETS;
   }
 
-  #makeRoom(pairs: number): void {
-    const wanted = PLACES * (this.count + pairs);
+  #ensureCapacity(pairs: number): void {
+    const wanted = ENTRY_OFFSETS * (this.count + pairs);
     if (wanted <= this.places.length) return;
     const more = new Int32Array(Math.max(2 * this.places.length, wanted));
     more.set(this.places);
@@ -133,23 +133,24 @@ export class PackedPairs {
   }
 
   /** Copies borrowed bytes into the page's own buffer. Negative value offsets are placeholders and stay unchanged. */
-  #moveIn(lender: Entries): void {
+  #copyBorrowed(lender: Entries): void {
     const { places, count } = this;
     const view = this.#view;
     this.bytes = NOTHING;
-    this.#lender = undefined;
-    const step = count > 0 && areTogether(places, 0, count) ? count : 1;
+    this.#borrowedFrom = undefined;
+    const step = count > 0 && areContiguous(places, 0, count) ? count : 1;
     for (let pair = 0; pair < count; pair += step) {
-      const start = places[PLACES * pair]!;
-      const end = places[PLACES * (pair + step) - 1]!;
+      const start = places[ENTRY_OFFSETS * pair]!;
+      const end = places[ENTRY_OFFSETS * (pair + step) - 1]!;
       const at = this.append(view, start, end);
-      for (let i = PLACES * pair; i < PLACES * (pair + step); i++) if (places[i]! >= 0) places[i]! += at - start;
+      for (let i = ENTRY_OFFSETS * pair; i < ENTRY_OFFSETS * (pair + step); i++)
+        if (places[i]! >= 0) places[i]! += at - start;
     }
     lender.release?.();
   }
 
   key(pair: number): Key {
-    const at = PLACES * pair;
+    const at = ENTRY_OFFSETS * pair;
     return this.text(this.places[at]!, this.places[at + 1]!);
   }
 
@@ -159,14 +160,14 @@ export class PackedPairs {
 
   /** A view of the shared bytes. */
   value(pair: number): Buffer {
-    const at = PLACES * pair + 2;
+    const at = ENTRY_OFFSETS * pair + 2;
     return this.bytes.subarray(this.places[at]!, this.places[at + 1]!);
   }
 
   toPairs(): KvPair[] {
     const pairs: KvPair[] = [];
     const { bytes, places } = this;
-    for (let at = 0; at < PLACES * this.count; at += PLACES) {
+    for (let at = 0; at < ENTRY_OFFSETS * this.count; at += ENTRY_OFFSETS) {
       const key = this.text(places[at]!, places[at + 1]!);
       pairs.push({ key, value: bytes.subarray(places[at + 2]!, places[at + 3]!) });
     }

@@ -18,23 +18,23 @@ import {
   writeUvarint,
 } from '../../base/index.ts';
 import type { FixedWidthPairs } from '../../engine/index.ts';
-import { PLACES } from './entries.ts';
+import { ENTRY_OFFSETS } from './entries.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
 import { RecordAllocator } from './record-allocator.ts';
 
 export const OPERATION_PUT = 1;
 /** The size of a sorted batch, which is passed to LevelDB without yielding. */
-export const RUN_PAIRS = 1024;
+export const BATCH_PAIRS = 1024;
 /** The overhead of a pair: its kind, its column family and two lengths. */
-const MOST_FRAME_BYTES = 10;
+const MAX_FRAMING_BYTES = 10;
 /** Padding after the last pair, for code that reads whole words. */
 const SPARE_BYTES = 4;
 
 export class SortedBatchWriter {
   readonly #family: number;
   readonly #bytes: Buffer;
-  readonly #places: Int32Array;
+  readonly #offsets: Int32Array;
   #count = 0;
   #end = 0;
   #sizeBytes = 0;
@@ -46,15 +46,15 @@ export class SortedBatchWriter {
    */
   constructor(family: string, room: { readonly pairs: number; readonly bytes: number }) {
     this.#family = family.charCodeAt(0);
-    this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MOST_FRAME_BYTES + SPARE_BYTES);
-    this.#places = new Int32Array(PLACES * room.pairs);
+    this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MAX_FRAMING_BYTES + SPARE_BYTES);
+    this.#offsets = new Int32Array(ENTRY_OFFSETS * room.pairs);
   }
 
   /** Adds a pair whose value is the concatenation of `head` and `tail`. */
   add(key: Key, head: Uint8Array, tail: Uint8Array): void {
     assert(key > this.#lastKey || this.#count === 0, 'the keys of a sorted batch ascend');
     const bytes = this.#bytes;
-    const places = this.#places;
+    const places = this.#offsets;
     const valueLength = head.length + tail.length;
     bytes[this.#end] = OPERATION_PUT;
     const keyStart = writeUvarint(bytes, this.#end + 1, 1 + key.length);
@@ -63,7 +63,7 @@ export class SortedBatchWriter {
     const valueStart = writeUvarint(bytes, keyEnd, valueLength);
     bytes.set(head, valueStart);
     bytes.set(tail, valueStart + head.length);
-    const at = PLACES * this.#count++;
+    const at = ENTRY_OFFSETS * this.#count++;
     places[at] = keyStart;
     places[at + 1] = keyEnd;
     places[at + 2] = valueStart;
@@ -74,9 +74,12 @@ export class SortedBatchWriter {
   }
 
   finish(): SortedBatch {
-    assert(this.#count > 0 && PLACES * this.#count === this.#places.length, 'a batch has the declared number of pairs');
+    assert(
+      this.#count > 0 && ENTRY_OFFSETS * this.#count === this.#offsets.length,
+      'a batch has the declared number of pairs',
+    );
     assert(this.#end + SPARE_BYTES <= this.#bytes.length, 'a batch fits into its declared size');
-    return new SortedBatch(this.#bytes.buffer, this.#places, this.#sizeBytes);
+    return new SortedBatch(this.#bytes.buffer, this.#offsets, this.#sizeBytes);
   }
 }
 
@@ -94,9 +97,9 @@ export function fixedWidthBatch(
   const pairBytes = model.bytes.length;
   const bytes = Buffer.allocUnsafeSlow(count * pairBytes + SPARE_BYTES).fill(model.bytes);
   copyTails(viewOf(tails), tailBytes, viewOf(bytes), model.places[1]! - tailBytes, pairBytes);
-  const places = new Int32Array(PLACES * count);
+  const places = new Int32Array(ENTRY_OFFSETS * count);
   places.set(model.places);
-  repeatPlaces(places, pairBytes);
+  repeatOffsets(places, pairBytes);
   return new SortedBatch(bytes.buffer, places, count * model.sizeBytes);
 }
 
@@ -108,11 +111,11 @@ export function readSortedBatches(encoded: Buffer, count: number, family: string
   const reader = new ByteReader(encoded);
   const batches: SortedBatch[] = [];
   let [lastStart, lastEnd] = [0, 0];
-  for (let left = count; left > 0; left -= RUN_PAIRS) {
+  for (let left = count; left > 0; left -= BATCH_PAIRS) {
     const start = reader.position;
-    const places = new Int32Array(PLACES * Math.min(left, RUN_PAIRS));
+    const places = new Int32Array(ENTRY_OFFSETS * Math.min(left, BATCH_PAIRS));
     let sizeBytes = 0;
-    for (let at = 0; at < places.length; at += PLACES) {
+    for (let at = 0; at < places.length; at += ENTRY_OFFSETS) {
       if (reader.u8() !== OPERATION_PUT) return undefined;
       const keyBytes = reader.uvarintNumber();
       const keyStart = reader.position;
@@ -144,8 +147,8 @@ function copyTails(tails: DataView, tailBytes: number, target: DataView, first: 
   }
 }
 
-function repeatPlaces(places: Int32Array, step: number): void {
-  for (let at = PLACES; at < places.length; at++) places[at] = places[at - PLACES]! + step;
+function repeatOffsets(places: Int32Array, step: number): void {
+  for (let at = ENTRY_OFFSETS; at < places.length; at++) places[at] = places[at - ENTRY_OFFSETS]! + step;
 }
 
 export class SortedBatch {
@@ -169,7 +172,7 @@ export class SortedBatch {
     this.bytes = bufferOver(memory, 0, places[places.length - 1]!);
     this.view = new DataView(memory);
     this.places = places;
-    this.count = places.length / PLACES;
+    this.count = places.length / ENTRY_OFFSETS;
     this.sizeBytes = sizeBytes;
     this.key = this.keyAt(0);
     this.lastKey = this.keyAt(this.count - 1);
@@ -177,12 +180,16 @@ export class SortedBatch {
 
   /** Returns a key without its first `skipped` bytes. */
   keyAt(pair: number, skipped = 0): Key {
-    return readBinary(this.bytes, this.places[PLACES * pair]! + skipped, this.places[PLACES * pair + 1]!) as Key;
+    return readBinary(
+      this.bytes,
+      this.places[ENTRY_OFFSETS * pair]! + skipped,
+      this.places[ENTRY_OFFSETS * pair + 1]!,
+    ) as Key;
   }
 
   /** Returns a view, which keeps the whole batch in memory. */
   valueAt(pair: number): Buffer {
-    return this.part(this.places[PLACES * pair + 2]!, this.places[PLACES * pair + 3]!);
+    return this.part(this.places[ENTRY_OFFSETS * pair + 2]!, this.places[ENTRY_OFFSETS * pair + 3]!);
   }
 
   part(start: number, end: number): Buffer {
@@ -217,7 +224,7 @@ export function keyCountOf(operations: readonly WriteOperation[]): number {
 }
 
 /** Expands sorted batches into individual operations. */
-export function keyByKey(operations: readonly WriteOperation[]): readonly KeyOperation[] {
+export function toKeyOperations(operations: readonly WriteOperation[]): readonly KeyOperation[] {
   if (operations.every((operation) => operation.kind !== 'run')) return operations;
   return operations.flatMap((operation) => (operation.kind === 'run' ? operation.puts() : operation));
 }

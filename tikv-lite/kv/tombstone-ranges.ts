@@ -12,7 +12,7 @@ interface Span {
   end: Key;
 }
 
-interface Stretch extends Span {
+interface TombstoneRange extends Span {
   since: Ts;
   /** The approximate number of pairs that skipping the range saves. */
   pairs: number;
@@ -23,19 +23,19 @@ interface Stretch extends Span {
  * The tombstones that a scan has passed, up to `edge`, which is exclusive for a forward scan and inclusive for a
  * reverse one.
  */
-export interface Passed {
+export interface SkippedTombstones {
   readonly edge: Key;
   readonly since: Ts;
   readonly pairs: number;
 }
 
 /** A scan in progress. Concurrent puts shorten the range that it may record. */
-export interface Survey {
+export interface TombstoneScan {
   /** Must be called once. Without `passed`, nothing is recorded. */
-  end(passed?: Passed): void;
+  end(passed?: SkippedTombstones): void;
 }
 
-const MAX_STRETCHES = 64;
+const MAX_RANGES = 64;
 /** The minimum size of a new range. */
 const MIN_PAIRS = 32;
 /**
@@ -46,8 +46,8 @@ const GROWN_PAIRS = 256;
 
 export class TombstoneRanges {
   /** Sorted and disjoint. */
-  readonly #all: Stretch[] = [];
-  readonly #surveys = new Set<Span & { readonly reverse: boolean }>();
+  readonly #all: TombstoneRange[] = [];
+  readonly #activeScans = new Set<Span & { readonly reverse: boolean }>();
   #uses = 0;
 
   /** Removes from the near end of `range` the cached ranges that are valid at `ts`. The result may be empty. */
@@ -67,12 +67,12 @@ export class TombstoneRanges {
   }
 
   /** Must be called synchronously with the start of the scan. */
-  survey({ start, end }: KeyRange, reverse: boolean): Survey {
+  survey({ start, end }: KeyRange, reverse: boolean): TombstoneScan {
     const span = { start, end: defined(end, 'a tombstone range has an end'), reverse };
-    this.#surveys.add(span);
+    this.#activeScans.add(span);
     return {
       end: (passed) => {
-        this.#surveys.delete(span);
+        this.#activeScans.delete(span);
         if (passed === undefined) return;
         const { edge, since, pairs } = passed;
         if (reverse && edge > span.start) span.start = edge;
@@ -83,16 +83,16 @@ export class TombstoneRanges {
   }
 
   written(operations: readonly WriteOperation[]): void {
-    if (this.#all.length === 0 && this.#surveys.size === 0) return;
+    if (this.#all.length === 0 && this.#activeScans.size === 0) return;
     for (const operation of operations) {
       if (operation.kind === 'put') this.#put(operation.key);
-      else if (operation.kind === 'run' && [...this.#all, ...this.#surveys].some((span) => operation.meets(span)))
+      else if (operation.kind === 'run' && [...this.#all, ...this.#activeScans].some((span) => operation.meets(span)))
         this.written(operation.puts());
     }
   }
 
   #put(key: Key): void {
-    for (const span of this.#surveys) {
+    for (const span of this.#activeScans) {
       if (key < span.start || key >= span.end) continue;
       if (span.reverse) span.start = nextKey(key);
       else span.end = key;
@@ -106,11 +106,11 @@ export class TombstoneRanges {
       { ...stretch, start: nextKey(key), pairs },
     ];
     this.#all.splice(at, 1, ...parts.filter(({ start, end }) => start < end));
-    this.#bound();
+    this.#evictExcess();
   }
 
   /** Adds a range, clipped to the part that existing ones do not cover. */
-  #add(stretch: Stretch): void {
+  #add(stretch: TombstoneRange): void {
     const all = this.#all;
     let at = this.#endingUpTo(stretch.start);
     for (let known = all[at]; known !== undefined && known.start <= stretch.start; known = all[++at])
@@ -123,17 +123,17 @@ export class TombstoneRanges {
     if (isAboveOne && below.pairs < GROWN_PAIRS) all[at - 1] = joined(below, stretch);
     else if (isBelowOne && above.pairs < GROWN_PAIRS) all[at] = joined(stretch, above);
     else if (isAboveOne || isBelowOne || stretch.pairs >= MIN_PAIRS) all.splice(at, 0, stretch);
-    this.#bound();
+    this.#evictExcess();
   }
 
   /** Enforces the size limit by merging the oldest adjacent ranges, or else evicting the least recently used. */
-  #bound(): void {
+  #evictExcess(): void {
     const all = this.#all;
-    if (all.length <= MAX_STRETCHES) return;
-    let oldest: { readonly at: number; readonly both: Stretch } | undefined;
+    if (all.length <= MAX_RANGES) return;
+    let oldest: { readonly at: number; readonly both: TombstoneRange } | undefined;
     let unused = 0;
     all.forEach((stretch, at) => {
-      if (stretch.usedAt < (all[unused] as Stretch).usedAt) unused = at;
+      if (stretch.usedAt < (all[unused] as TombstoneRange).usedAt) unused = at;
       const next = all[at + 1];
       if (next?.start !== stretch.end) return;
       const both = joined(stretch, next);
@@ -156,7 +156,7 @@ export class TombstoneRanges {
   }
 }
 
-function joined(lower: Stretch, upper: Stretch): Stretch {
+function joined(lower: TombstoneRange, upper: TombstoneRange): TombstoneRange {
   return {
     start: lower.start,
     end: upper.end,

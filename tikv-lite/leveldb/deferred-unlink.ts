@@ -26,7 +26,7 @@ const ROUND_MS = 150;
 /** The amount of writes after which a new table may be due. */
 const WAKING_BYTES = 4 << 20;
 /** All files are closed after this many rounds without writes or file changes. */
-const QUIET_ROUNDS = 20;
+const MAX_IDLE_ROUNDS = 20;
 /** Only the newest files are held. */
 const MAX_HELD_FILES = 128;
 /** The newest tables to sync, which include a compaction's output and a concurrent memtable flush. */
@@ -35,9 +35,9 @@ const SYNCED_BYTES = 1 << 20;
 
 export class DeferredUnlink {
   readonly #options: DeferredUnlinkOptions;
-  readonly #held = new Map<string, HeldFile>();
-  #rounds: PeriodicTask | undefined;
-  #quietRounds = 0;
+  readonly #openFiles = new Map<string, HeldFile>();
+  #periodicTask: PeriodicTask | undefined;
+  #idleRounds = 0;
   /** The bytes written while it was asleep. */
   #writtenBytes = 0;
 
@@ -47,36 +47,40 @@ export class DeferredUnlink {
 
   written(bytes: number): void {
     this.#writtenBytes += bytes;
-    if (this.#rounds !== undefined || this.#writtenBytes >= WAKING_BYTES) this.wake();
+    if (this.#periodicTask !== undefined || this.#writtenBytes >= WAKING_BYTES) this.wake();
   }
 
   /** LevelDB may be about to write tables. */
   wake(): void {
-    this.#quietRounds = 0;
+    this.#idleRounds = 0;
     this.#writtenBytes = 0;
-    if (this.#rounds !== undefined) return;
-    this.#rounds = new PeriodicTask({ timers: this.#options.timers, intervalMs: ROUND_MS, round: () => this.#round() });
-    this.#rounds.start();
+    if (this.#periodicTask !== undefined) return;
+    this.#periodicTask = new PeriodicTask({
+      timers: this.#options.timers,
+      intervalMs: ROUND_MS,
+      round: () => this.#round(),
+    });
+    this.#periodicTask.start();
   }
 
   /** Closes all files, until it is woken again. */
   async sleep(): Promise<void> {
-    const rounds = this.#rounds;
+    const rounds = this.#periodicTask;
     rounds?.close();
     await rounds?.untilIdle();
-    await this.#letGo([]);
-    this.#rounds = undefined;
+    await this.#closeExcept([]);
+    this.#periodicTask = undefined;
   }
 
   async #round(): Promise<void> {
-    const isQuiet = ++this.#quietRounds > QUIET_ROUNDS;
+    const isQuiet = ++this.#idleRounds > MAX_IDLE_ROUNDS;
     const names = isQuiet ? [] : await this.#newestNames();
-    await this.#letGo(names);
-    for (const name of names) if (!this.#held.has(name)) await this.#hold(name);
+    await this.#closeExcept(names);
+    for (const name of names) if (!this.#openFiles.has(name)) await this.#keepOpen(name);
     for (const name of names.filter((each) => each.endsWith('.ldb')).slice(0, GROWING_TABLES)) await this.#sync(name);
-    if (this.#quietRounds <= QUIET_ROUNDS) return;
-    this.#rounds?.close();
-    this.#rounds = undefined;
+    if (this.#idleRounds <= MAX_IDLE_ROUNDS) return;
+    this.#periodicTask?.close();
+    this.#periodicTask = undefined;
   }
 
   /** Lists the tables and WAL files, which share one number sequence, newest first. */
@@ -88,19 +92,19 @@ export class DeferredUnlink {
       .slice(0, MAX_HELD_FILES);
   }
 
-  async #letGo(kept: readonly string[]): Promise<void> {
-    for (const [name, { file }] of this.#held) {
+  async #closeExcept(kept: readonly string[]): Promise<void> {
+    for (const [name, { file }] of this.#openFiles) {
       if (kept.includes(name)) continue;
-      this.#held.delete(name);
+      this.#openFiles.delete(name);
       await file.close().catch(reportIfBug);
     }
   }
 
-  async #hold(name: string): Promise<void> {
+  async #keepOpen(name: string): Promise<void> {
     const { disk, directory } = this.#options;
     try {
-      this.#held.set(name, { file: await disk.open(`${directory}/${name}`, { create: false }), syncedBytes: 0 });
-      this.#quietRounds = 0;
+      this.#openFiles.set(name, { file: await disk.open(`${directory}/${name}`, { create: false }), syncedBytes: 0 });
+      this.#idleRounds = 0;
     } catch (error) {
       // It is gone already, or there is no file descriptor left: LevelDB does without.
       if (!(error instanceof DiskError)) throw error;
@@ -108,12 +112,12 @@ export class DeferredUnlink {
   }
 
   async #sync(name: string): Promise<void> {
-    const held = this.#held.get(name);
+    const held = this.#openFiles.get(name);
     if (held === undefined) return;
     const size = await held.file.size();
     if (size - held.syncedBytes < SYNCED_BYTES) return;
     held.syncedBytes = size;
-    this.#quietRounds = 0;
+    this.#idleRounds = 0;
     await held.file.sync().catch(this.#options.failed);
   }
 }

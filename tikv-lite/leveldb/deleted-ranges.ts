@@ -16,7 +16,7 @@ const MAX_DESTROYED = 1000;
 /** The bytes that a compaction may rewrite per deletion, so sparse deletions in a large table wait for more. */
 const REWRITTEN_PER_DELETION = 1024;
 
-interface Stretch {
+interface DeletedSpan {
   first: Key;
   last: Key;
   count: number;
@@ -24,7 +24,7 @@ interface Stretch {
 
 export class Deletions {
   /** Keyed by the first byte of the keys, because column families are far apart. */
-  readonly #stretches = new Map<string, Stretch>();
+  readonly #spans = new Map<string, DeletedSpan>();
   /** The deletions since the last `take`, by column family. */
   #samples = new Map<string, DeletionSample>();
   #destroyed: CompactedRange[] = [];
@@ -38,9 +38,9 @@ export class Deletions {
       this.#samples.set(family, sample);
     }
     sample.note(key);
-    const stretch = this.#stretches.get(family);
+    const stretch = this.#spans.get(family);
     if (stretch === undefined) {
-      this.#stretches.set(family, { first: key, last: key, count: 1 });
+      this.#spans.set(family, { first: key, last: key, count: 1 });
       return;
     }
     stretch.count++;
@@ -59,19 +59,19 @@ export class Deletions {
     this.#samples = new Map();
     const ranges: CompactedRange[] = [];
     for (const [family, sample] of samples) {
-      const crowded = this.#takeCrowded(family, probe);
+      const crowded = this.#takeDenseRange(family, probe);
       ranges.push(...(crowded === undefined ? await sample.garbageRanges(probe) : [crowded]));
     }
     return ranges;
   }
 
   /** Returns the range of all deletions in the family, if they are many and dense. */
-  #takeCrowded(family: string, probe: RangeProbe): CompactedRange | undefined {
-    const stretch = this.#stretches.get(family);
+  #takeDenseRange(family: string, probe: RangeProbe): CompactedRange | undefined {
+    const stretch = this.#spans.get(family);
     if (stretch === undefined || stretch.count < MANY_DELETIONS) return undefined;
     const range = { start: stretch.first, end: nextKey(stretch.last) };
     if (probe.sizeOf(range) > stretch.count * REWRITTEN_PER_DELETION) return undefined;
-    this.#stretches.delete(family);
+    this.#spans.delete(family);
     return range;
   }
 

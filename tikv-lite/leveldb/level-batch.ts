@@ -5,7 +5,7 @@
 
 import type { ClassicLevel } from 'classic-level';
 import { bufferOver, partOf, type Timers, yieldNow } from '../../base/index.ts';
-import { type Entries, PLACES } from '../kv/entries.ts';
+import { ENTRY_OFFSETS, type Entries } from '../kv/entries.ts';
 import { copyAsWords } from '../kv/word-copy.ts';
 import type { Deletions } from './deleted-ranges.ts';
 import type { QueuedBatch } from './write-queue.ts';
@@ -27,13 +27,13 @@ const BYTES_PER_OPERATION = 150;
  * LevelDB copies keys and values immediately, so short ones are passed through a scratch buffer with one preallocated
  * view per length.
  */
-const SHOWN_BYTES = 64;
-const shown = new Int32Array((2 * SHOWN_BYTES) / 4);
-const shownKeys = viewsAt(0);
-const shownValues = viewsAt(SHOWN_BYTES);
+const SCRATCH_BYTES = 64;
+const scratchWords = new Int32Array((2 * SCRATCH_BYTES) / 4);
+const scratchKeys = viewsAt(0);
+const scratchValues = viewsAt(SCRATCH_BYTES);
 
 function viewsAt(start: number): readonly Buffer[] {
-  return Array.from({ length: SHOWN_BYTES + 1 }, (_, length) => bufferOver(shown.buffer, start, length));
+  return Array.from({ length: SCRATCH_BYTES + 1 }, (_, length) => bufferOver(scratchWords.buffer, start, length));
 }
 
 export class LevelBatch {
@@ -59,10 +59,10 @@ export class LevelBatch {
       if (memtable.isSuperseded(entry, to)) continue;
       const chunk = memtable.chunkOf(entry);
       const { places } = chunk;
-      const at = PLACES * entry;
-      const key = show(chunk, places[at]!, places[at + 1]!, shownKeys, 0);
+      const at = ENTRY_OFFSETS * entry;
+      const key = bufferViewOf(chunk, places[at]!, places[at + 1]!, scratchKeys, 0);
       if (places[at + 2]! >= 0)
-        this.#put(key, show(chunk, places[at + 2]!, places[at + 3]!, shownValues, SHOWN_BYTES / 4));
+        this.#put(key, bufferViewOf(chunk, places[at + 2]!, places[at + 3]!, scratchValues, SCRATCH_BYTES / 4));
       else {
         this.#delete(key);
         this.#deletions.note(memtable.keyOf(entry));
@@ -84,8 +84,14 @@ export class LevelBatch {
   }
 }
 
-function show({ bytes, view }: Entries, start: number, end: number, views: readonly Buffer[], word: number): Buffer {
-  if (end - start > SHOWN_BYTES) return partOf(bytes, start, end);
-  copyAsWords(view, start, end, shown, word);
+function bufferViewOf(
+  { bytes, view }: Entries,
+  start: number,
+  end: number,
+  views: readonly Buffer[],
+  word: number,
+): Buffer {
+  if (end - start > SCRATCH_BYTES) return partOf(bytes, start, end);
+  copyAsWords(view, start, end, scratchWords, word);
   return views[end - start]!;
 }

@@ -10,7 +10,7 @@
  */
 
 import { type Key, readBinary, viewOf, writeBinary } from '../../base/index.ts';
-import { compareEntry, type Entries, type KeyPlace, LARGE_VALUE_BYTES, NO_VIEW, PLACES } from '../kv/entries.ts';
+import { compareEntry, ENTRY_OFFSETS, type Entries, type KeySlice, LARGE_VALUE_BYTES, NO_VIEW } from '../kv/entries.ts';
 import type { KeyOperation, WriteOperation } from '../kv/kv-engine.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 
@@ -29,7 +29,7 @@ const MAX_UNINDEXED_ENTRIES = 512;
 const LINKS = 3;
 const [CHUNK, OLDER, NEWER] = [0, 1, 2];
 /** The places, the links, and a slot in a leaf that is half full. */
-const ENTRY_BYTES = 4 * (PLACES + LINKS + 2 * (1 + ABBREVIATION_WORDS));
+const ENTRY_BYTES = 4 * (ENTRY_OFFSETS + LINKS + 2 * (1 + ABBREVIATION_WORDS));
 
 /** All chunks share one array of places. */
 interface Chunk extends Entries {
@@ -56,7 +56,7 @@ export class Memtable {
   /** For each leaf, a lower bound of its keys, which is also the exclusive upper bound of the previous leaf's. */
   readonly #bounds: string[] = [''];
   readonly #chunks: Chunk[] = [];
-  #places = new Int32Array(PLACES * FIRST_ENTRIES);
+  #offsets = new Int32Array(ENTRY_OFFSETS * FIRST_ENTRIES);
   #links = new Int32Array(LINKS * FIRST_ENTRIES);
   #count = 0;
   #indexedCount = 0;
@@ -92,7 +92,7 @@ export class Memtable {
   }
 
   /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `place` holds the bytes of `key`. */
-  find(key: Key, place: KeyPlace, visible: number): number {
+  find(key: Key, place: KeySlice, visible: number): number {
     const found = this.#found;
     return this.seek(key, place, found)
       ? this.visibleEntry(this.#leaves[found.leaf]!.entries[found.slot]!, visible)
@@ -100,12 +100,12 @@ export class Memtable {
   }
 
   /** Moves `position` behind all smaller keys. Returns whether the key itself is there. */
-  seek(key: Key, place: KeyPlace, position: Position): boolean {
+  seek(key: Key, place: KeySlice, position: Position): boolean {
     this.#updateIndex();
     return this.#search(key, place, position);
   }
 
-  #search(key: Key, place: KeyPlace, position: Position): boolean {
+  #search(key: Key, place: KeySlice, position: Position): boolean {
     const leaves = this.#leaves;
     let [low, high] = [1, leaves.length];
     while (low < high) {
@@ -149,11 +149,11 @@ export class Memtable {
   }
 
   keyOf(entry: number): Key {
-    const at = PLACES * entry;
-    return readBinary(this.chunkOf(entry).bytes, this.#places[at]!, this.#places[at + 1]!) as Key;
+    const at = ENTRY_OFFSETS * entry;
+    return readBinary(this.chunkOf(entry).bytes, this.#offsets[at]!, this.#offsets[at + 1]!) as Key;
   }
 
-  compare(entry: number, key: KeyPlace): number {
+  compare(entry: number, key: KeySlice): number {
     return compareEntry(this.chunkOf(entry), entry, key, 0);
   }
 
@@ -178,29 +178,29 @@ export class Memtable {
 
   /** The buffer of the batch becomes a chunk. */
   #addSorted({ bytes, view, places, count }: SortedBatch): void {
-    const chunk = this.#chunks.push({ bytes, view, places: this.#places }) - 1;
-    for (let at = 0; at < places.length; at += PLACES)
+    const chunk = this.#chunks.push({ bytes, view, places: this.#offsets }) - 1;
+    for (let at = 0; at < places.length; at += ENTRY_OFFSETS)
       this.#append(chunk, places[at]!, places[at + 1]!, places[at + 2]!, places[at + 3]!);
     this.#sizeBytes += view.byteLength + count * ENTRY_BYTES;
   }
 
   #newChunk(length: number): number {
     const bytes = Buffer.allocUnsafeSlow(length + SPARE_BYTES);
-    return this.#chunks.push({ bytes, view: viewOf(bytes), places: this.#places }) - 1;
+    return this.#chunks.push({ bytes, view: viewOf(bytes), places: this.#offsets }) - 1;
   }
 
   #append(chunk: number, keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
     const entry = this.#count++;
     if (LINKS * entry === this.#links.length) {
-      this.#places = doubled(this.#places);
+      this.#offsets = doubled(this.#offsets);
       this.#links = doubled(this.#links);
-      for (const each of this.#chunks) each.places = this.#places;
+      for (const each of this.#chunks) each.places = this.#offsets;
     }
-    const [places, links] = [this.#places, this.#links];
-    places[PLACES * entry] = keyStart;
-    places[PLACES * entry + 1] = keyEnd;
-    places[PLACES * entry + 2] = valueStart;
-    places[PLACES * entry + 3] = valueEnd;
+    const [places, links] = [this.#offsets, this.#links];
+    places[ENTRY_OFFSETS * entry] = keyStart;
+    places[ENTRY_OFFSETS * entry + 1] = keyEnd;
+    places[ENTRY_OFFSETS * entry + 2] = valueStart;
+    places[ENTRY_OFFSETS * entry + 3] = valueEnd;
     links[LINKS * entry + CHUNK] = chunk;
     links[LINKS * entry + OLDER] = NO_ENTRY;
     links[LINKS * entry + NEWER] = NO_ENTRY;
@@ -213,8 +213,8 @@ export class Memtable {
   #index(entry: number): void {
     const place = this.#added;
     place.view = this.chunkOf(entry).view;
-    place.keyStart = this.#places[PLACES * entry]!;
-    place.keyEnd = this.#places[PLACES * entry + 1]!;
+    place.keyStart = this.#offsets[ENTRY_OFFSETS * entry]!;
+    place.keyEnd = this.#offsets[ENTRY_OFFSETS * entry + 1]!;
     const position = (this.#hints[place.view.getUint8(place.keyStart)] ??= { leaf: 0, slot: 0 });
     if (this.#belongsAt(position, place) || !this.#search(this.keyOf(entry), place, position)) {
       this.#insert(position, entry);
@@ -228,7 +228,7 @@ export class Memtable {
   }
 
   /** Returns whether the key is new and belongs at a position that may be outdated. */
-  #belongsAt({ leaf, slot }: Position, key: KeyPlace): boolean {
+  #belongsAt({ leaf, slot }: Position, key: KeySlice): boolean {
     const { entries, count } = this.#leaves[leaf]!;
     if (slot === 0 || slot > count) return false;
     const next = slot < count ? entries[slot] : this.#leaves[leaf + 1]?.entries[0];
@@ -283,9 +283,9 @@ export class Memtable {
   }
 
   #abbreviate({ entries, abbreviations, prefixLength }: Leaf, slot: number): void {
-    const at = PLACES * entries[slot]!;
+    const at = ENTRY_OFFSETS * entries[slot]!;
     const { view } = this.chunkOf(entries[slot]!);
-    abbreviate(view, this.#places[at]! + prefixLength, this.#places[at + 1]!, abbreviations, slot);
+    abbreviate(view, this.#offsets[at]! + prefixLength, this.#offsets[at + 1]!, abbreviations, slot);
   }
 }
 

@@ -13,13 +13,13 @@ const SLOW_READ_MS = 0.3;
 const BYTES_PER_MS = 100_000;
 /** SLOW_READS slow reads out of OF_READS indicate the disk, not a GC pause or another process. */
 const SLOW_READS = 4;
-const OF_READS = 32;
+const WINDOW_READS = 32;
 /** About what OF_READS reads in the thread pool cost the event loop. A disk that blocks it for less is not worth avoiding. */
 const MIN_LOST_MS = 2;
 /** Synchronous reads resume after a multiple of the lost time, which grows from the first value to the second. */
-const MIN_PATIENCE = 16;
-const MAX_PATIENCE = 256;
-const LONGEST_MS = 60_000;
+const MIN_BACK_OFF_FACTOR = 16;
+const MAX_BACK_OFF_FACTOR = 256;
+const MAX_SLOW_PERIOD_MS = 60_000;
 /** The number of libuv threads to use. The Raft log needs some too. */
 const THREADS = 3;
 
@@ -28,8 +28,8 @@ export class ReadLatency {
   #beganMs = 0;
   #reads = 0;
   #slowReads = 0;
-  #lostMs = 0;
-  #patience = MIN_PATIENCE;
+  #blockedMs = 0;
+  #backOffFactor = MIN_BACK_OFF_FACTOR;
   #slowUntilMs: number | undefined;
   /** For each thread, the completion of its last queued read. */
   readonly #threads: Promise<unknown>[] = Array.from({ length: THREADS }, () => Promise.resolve());
@@ -52,16 +52,16 @@ export class ReadLatency {
   endRead(bytes: number): void {
     const nowMs = this.#clock.monotonicMs();
     const tookMs = nowMs - this.#beganMs;
-    this.#lostMs += tookMs;
+    this.#blockedMs += tookMs;
     if (tookMs >= SLOW_READ_MS + bytes / BYTES_PER_MS) this.#slowReads++;
-    const isSlow = this.#slowReads >= SLOW_READS && this.#lostMs >= MIN_LOST_MS;
-    if (isSlow) this.#slowUntilMs = nowMs + Math.min(LONGEST_MS, this.#patience * this.#lostMs);
-    if (isSlow || ++this.#reads === OF_READS) {
-      const patience = isSlow ? 4 * this.#patience : this.#patience / 2;
-      this.#patience = Math.min(MAX_PATIENCE, Math.max(MIN_PATIENCE, patience));
+    const isSlow = this.#slowReads >= SLOW_READS && this.#blockedMs >= MIN_LOST_MS;
+    if (isSlow) this.#slowUntilMs = nowMs + Math.min(MAX_SLOW_PERIOD_MS, this.#backOffFactor * this.#blockedMs);
+    if (isSlow || ++this.#reads === WINDOW_READS) {
+      const patience = isSlow ? 4 * this.#backOffFactor : this.#backOffFactor / 2;
+      this.#backOffFactor = Math.min(MAX_BACK_OFF_FACTOR, Math.max(MIN_BACK_OFF_FACTOR, patience));
       this.#reads = 0;
       this.#slowReads = 0;
-      this.#lostMs = 0;
+      this.#blockedMs = 0;
     }
   }
 

@@ -13,7 +13,7 @@ import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
 import { type FixedWidthPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { RecordAllocator } from '../kv/record-allocator.ts';
-import { RUN_PAIRS, type SortedBatch } from '../kv/sorted-batch.ts';
+import { BATCH_PAIRS, type SortedBatch } from '../kv/sorted-batch.ts';
 import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
 import { entryBatch, type KeyedValue, type LockGroup, lockBatch, versionBatch } from './sorted-batches.ts';
@@ -50,7 +50,7 @@ export interface CommittedVersion {
 }
 
 /** The change that one commit makes to a table's row count. */
-export interface Growth {
+export interface RecordCountDelta {
   readonly prefix: Key;
   readonly commitTs: Ts;
   /** Undefined if a version is inserted between older ones. */
@@ -67,14 +67,14 @@ export class Changes {
   readonly locks: LockChange[] = [];
   /** The prewrite locks of a large transaction, in addition to `locks`. They replace at most its pessimistic locks. */
   storedLocks: readonly LockGroup[] | undefined;
-  readonly growths: Growth[] = [];
+  readonly growths: RecordCountDelta[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;
   /** The newest timestamp among the versions and statuses. */
   newestTs = NO_TS;
   /** Every version and status is the newest of its key, so a greater timestamp would lead to the same operations. */
   isNewest = true;
-  readonly #space: RecordAllocator | undefined;
+  readonly #allocator: RecordAllocator | undefined;
   /** Operations that only copy what `d` holds into the history. */
   #copies: WriteOperation[] | undefined;
   /** The last version without an order. */
@@ -82,18 +82,18 @@ export class Changes {
 
   /** `keys` is the expected number of keys. */
   constructor(keys = 1) {
-    this.#space = keys >= MANY_KEYS ? new RecordAllocator() : undefined;
+    this.#allocator = keys >= MANY_KEYS ? new RecordAllocator() : undefined;
   }
 
   putLock(key: Key, lock: Lock, replaced?: Lock): void {
     this.locks.push({ key, lock, replaced });
-    if (hasRecord(lock)) this.#put(lockKey(key), encodeLock(lock, this.#space));
+    if (hasRecord(lock)) this.#put(lockKey(key), encodeLock(lock, this.#allocator));
   }
 
   /** May be called only once, with ascending keys. */
   putStoredLocks(groups: readonly LockGroup[]): void {
     this.storedLocks = groups;
-    this.#putRun(lockBatch(groups));
+    this.#putSortedBatch(lockBatch(groups));
   }
 
   removeLock(key: Key, lock: Lock): void {
@@ -112,27 +112,28 @@ export class Changes {
     if (version.commitTs > this.newestTs) this.newestTs = version.commitTs;
     const wasThere = newest !== undefined && isPut(newest);
     if (version.kind === 'delete' && !wasThere) this.#markDeletion(key, version);
-    if (wasThere !== (version.kind === 'put')) this.#grow(key, version.commitTs, wasThere ? -1 : 1);
+    if (wasThere !== (version.kind === 'put')) this.#addCountDelta(key, version.commitTs, wasThere ? -1 : 1);
     if (newest === undefined) {
       this.#put(dataKey(key), this.#recordOf(version));
       return;
     }
     if (!isVersion(newest)) {
-      this.#put(dataKey(key), encodeVersion({ ...version, status: newestStatusOf(newest) }, this.#space));
+      this.#put(dataKey(key), encodeVersion({ ...version, status: newestStatusOf(newest) }, this.#allocator));
       return;
     }
     const escaped = escapeKey(key);
     if (commitTsOf(newest) > version.commitTs) {
       const record = encodeVersion(version);
       this.#put(historyKeyOf(escaped, record), record);
-      this.#grow(key, version.commitTs, undefined);
+      this.#addCountDelta(key, version.commitTs, undefined);
       this.isNewest = false;
       return;
     }
     this.#copies ??= [];
     this.#copies.push(this.#put(historyKeyOf(escaped, newest), withoutStatus(newest)));
     const status = newestStatusOf(newest);
-    const record = status === undefined ? this.#recordOf(version) : encodeVersion({ ...version, status }, this.#space);
+    const record =
+      status === undefined ? this.#recordOf(version) : encodeVersion({ ...version, status }, this.#allocator);
     this.#put(dataKey(key), record);
   }
 
@@ -142,25 +143,25 @@ export class Changes {
    */
   putFirstVersions(puts: readonly KeyedValue[], startTs: Ts, commitTs: Ts): void {
     if (commitTs > this.newestTs) this.newestTs = commitTs;
-    for (let from = 0; from < puts.length; from += RUN_PAIRS)
-      this.#putRun(versionBatch(puts.slice(from, from + RUN_PAIRS), startTs, commitTs));
+    for (let from = 0; from < puts.length; from += BATCH_PAIRS)
+      this.#putSortedBatch(versionBatch(puts.slice(from, from + BATCH_PAIRS), startTs, commitTs));
     // The keys ascend, so if the first and last share a prefix, all do.
     const first = puts[0]?.key;
     if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
-      this.#grow(first, commitTs, puts.length);
-    else for (const { key } of puts) this.#grow(key, commitTs, 1);
+      this.#addCountDelta(first, commitTs, puts.length);
+    else for (const { key } of puts) this.#addCountDelta(key, commitTs, 1);
   }
 
   /** Writes index entries that are older than all transactions and have no `d` record. */
   putOldEntries(entries: FixedWidthPairs): void {
     assert(
-      entries.count <= RUN_PAIRS && !isRecordKey(entries.first),
+      entries.count <= BATCH_PAIRS && !isRecordKey(entries.first),
       'the entries are index entries that fit into one batch',
     );
-    this.#putRun(entryBatch(entries));
+    this.#putSortedBatch(entryBatch(entries));
   }
 
-  #grow(key: Key, commitTs: Ts, records: number | undefined): void {
+  #addCountDelta(key: Key, commitTs: Ts, records: number | undefined): void {
     if (!isRecordKey(key)) return;
     const prefix = key.slice(0, HANDLE_START) as Key;
     const last = this.growths.at(-1);
@@ -171,9 +172,9 @@ export class Changes {
 
   /** Consecutive index entries usually have the same value, so they share one encoded record. */
   #recordOf(version: CommittedVersion): Uint8Array {
-    if (version.order !== undefined) return encodeVersion(version, this.#space);
+    if (version.order !== undefined) return encodeVersion(version, this.#allocator);
     if (this.#last === undefined || !isSameVersion(this.#last.version, version))
-      this.#last = { version, record: encodeVersion(version, this.#space) };
+      this.#last = { version, record: encodeVersion(version, this.#allocator) };
     return this.#last.record;
   }
 
@@ -248,7 +249,7 @@ export class Changes {
     return operation;
   }
 
-  #putRun(run: SortedBatch): void {
+  #putSortedBatch(run: SortedBatch): void {
     this.operations.push(run);
     this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
   }

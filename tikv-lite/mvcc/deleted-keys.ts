@@ -16,10 +16,10 @@ import {
   recoverWith,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { PLACES } from '../kv/entries.ts';
+import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
-import type { Passed } from '../kv/tombstone-ranges.ts';
+import type { SkippedTombstones } from '../kv/tombstone-ranges.ts';
 import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
 import { COMMIT_AT, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
@@ -36,12 +36,12 @@ export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
 }
 
 /** Removes the cached tombstone range from the near end of a `d` range. */
-export function beyondKnown(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
+export function skipCachedTombstones(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
   return kv.tombstones?.beyond(range, at.ts, reverse) ?? range;
 }
 
-/** Like `beyondKnown`, but scans over the tombstones. Returns undefined if nothing is left. */
-export function beyondDeleted(
+/** Like `skipCachedTombstones`, but scans over the tombstones. Returns undefined if nothing is left. */
+export function skipDeleted(
   kv: KvReader,
   range: KeyRange,
   at: ReadTs,
@@ -71,17 +71,17 @@ export function beyondDeleted(
     survey?.end({ edge, since, pairs });
     if (next === undefined) return undefined;
     const rest = reverse ? { start, end: edge } : { start: edge, end };
-    return pairs < limit ? rest : beyondDeleted(kv, beyondKnown(kv, rest, at, reverse), at, reverse, steps + 1);
+    return pairs < limit ? rest : skipDeleted(kv, skipCachedTombstones(kv, rest, at, reverse), at, reverse, steps + 1);
   });
 }
 
 /** Returns the tombstones at the start of a packed page, if there are any. */
-export function deletedInFront({ pairs: page, next }: PackedPage, at: ReadTs): Passed | undefined {
+export function leadingDeleted({ pairs: page, next }: PackedPage, at: ReadTs): SkippedTombstones | undefined {
   const { bytes, places, count } = page;
   let newest: number | undefined;
   let pairs = 0;
   for (let high = 0, low = 0; pairs < count; pairs++) {
-    const record = places[PLACES * pairs + 2]!;
+    const record = places[ENTRY_OFFSETS * pairs + 2]!;
     if (isPutFlags(bytes[record]!) || isTsAbove(bytes, record + COMMIT_AT, at.high, at.low)) break;
     if (newest !== undefined && !isTsAbove(bytes, record + COMMIT_AT, high, low)) continue;
     newest = record + COMMIT_AT;
@@ -89,7 +89,7 @@ export function deletedInFront({ pairs: page, next }: PackedPage, at: ReadTs): P
     low = readUint32(bytes, newest + 4);
   }
   if (newest === undefined) return undefined;
-  const keyAt = (place: number): Key => page.text(places[PLACES * place]!, places[PLACES * place + 1]!);
+  const keyAt = (place: number): Key => page.text(places[ENTRY_OFFSETS * place]!, places[ENTRY_OFFSETS * place + 1]!);
   const edge = pairs < count ? keyAt(pairs) : (next ?? nextKey(keyAt(pairs - 1)));
   return { edge, since: readTs(bytes, newest), pairs };
 }

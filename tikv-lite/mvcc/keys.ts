@@ -74,17 +74,17 @@ export function versionedTs(engineKey: Key): Ts {
   return tsOfSuffix(engineKey);
 }
 
-const NOWHERE = '\0'.repeat(SUFFIX);
+const ZERO_SUFFIX = '\0'.repeat(SUFFIX);
 
 /**
  * An `h` key that is never stored. Its deletion before a `d` record marks that the previous version is already in `h`.
  */
 export function movedCopyKey(historyKey: Key): Key {
-  return (historyKey.slice(0, -SUFFIX) + NOWHERE) as Key;
+  return (historyKey.slice(0, -SUFFIX) + ZERO_SUFFIX) as Key;
 }
 
 export function isMovedCopy(engineKey: Key): boolean {
-  return engineKey.startsWith(HISTORY_FAMILY) && engineKey.endsWith(NOWHERE);
+  return engineKey.startsWith(HISTORY_FAMILY) && engineKey.endsWith(ZERO_SUFFIX);
 }
 
 /** All engine keys of one family that belong to a range of user keys. */

@@ -1,11 +1,11 @@
 /** Snapshot scans that return many rows packed into one buffer: the bulk counterpart of `read.ts`. */
 
 import { chain, isPromise, type Key, type KeyRange, recoverWith, type ValueOrPromise } from '../../base/index.ts';
-import { PLACES } from '../kv/entries.ts';
+import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import { cachedRecord } from './cached-versions.ts';
-import { beyondKnown, deletedInFront } from './deleted-keys.ts';
+import { leadingDeleted, skipCachedTombstones } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import { readOlderVersions } from './older-versions.ts';
 import type { ReadTs } from './read.ts';
@@ -25,13 +25,13 @@ export function readPackedPage(
   at: ReadTs,
   limit: number,
 ): ValueOrPromise<PackedScanPage | undefined> {
-  const unknown = beyondKnown(kv, familyRange(DATA_FAMILY, range), at, false);
+  const unknown = skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), at, false);
   const scanned = kv.scanPacked?.(unknown, limit);
   if (scanned === undefined) return undefined;
   const survey = kv.tombstones?.survey(unknown, false);
   if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (page) => {
-    survey?.end(page && deletedInFront(page, at));
+    survey?.end(page && leadingDeleted(page, at));
     return page && committedRows(kv, page, range, at);
   });
 }
@@ -70,7 +70,7 @@ function keepVisible(pairs: PackedPairs, at: ReadTs): Key[] | undefined {
   const { bytes, places, count } = pairs;
   let newer: Key[] | undefined;
   let kept = 0;
-  for (let from = 0; from < PLACES * count; from += PLACES) {
+  for (let from = 0; from < ENTRY_OFFSETS * count; from += ENTRY_OFFSETS) {
     const record = places[from + 2]!;
     const flags = bytes[record]!;
     const high = readUint32(bytes, record + COMMIT_AT);
@@ -83,9 +83,9 @@ function keepVisible(pairs: PackedPairs, at: ReadTs): Key[] | undefined {
     places[kept] = places[from]! + 1;
     places[kept + 1] = places[from + 1]!;
     places[kept + 3] = places[from + 3]!;
-    kept += PLACES;
+    kept += ENTRY_OFFSETS;
   }
-  pairs.count = kept / PLACES;
+  pairs.count = kept / ENTRY_OFFSETS;
   return newer;
 }
 
@@ -111,7 +111,7 @@ function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromis
 function replaceNewer(pairs: PackedPairs, older: readonly (Uint8Array | undefined)[]): void {
   const { places } = pairs;
   let kept = 0;
-  for (let from = 0; from < PLACES * pairs.count; from += PLACES) {
+  for (let from = 0; from < ENTRY_OFFSETS * pairs.count; from += ENTRY_OFFSETS) {
     let start = places[from + 2]!;
     let end = places[from + 3]!;
     if (start < 0) {
@@ -125,7 +125,7 @@ function replaceNewer(pairs: PackedPairs, older: readonly (Uint8Array | undefine
     places[kept + 1] = places[from + 1]!;
     places[kept + 2] = start;
     places[kept + 3] = end;
-    kept += PLACES;
+    kept += ENTRY_OFFSETS;
   }
-  pairs.count = kept / PLACES;
+  pairs.count = kept / ENTRY_OFFSETS;
 }

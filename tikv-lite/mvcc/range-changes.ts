@@ -3,7 +3,7 @@
 import { chain, type KeyRange, type KvPair, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { beyondKnown } from './deleted-keys.ts';
+import { skipCachedTombstones } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import type { RangeRead } from './range-lock.ts';
 import { fetchNewest, type ReadTs, readTsOf } from './read.ts';
@@ -22,7 +22,12 @@ export function searchChanges(kv: KvReader, { range, sinceTs }: RangeRead, ownTs
       record !== undefined && isChange(record, since, ownTs) ? 'changed' : 'unchanged',
     );
   }
-  const unknown = beyondKnown(kv, beyondKnown(kv, familyRange(DATA_FAMILY, range), since, false), since, true);
+  const unknown = skipCachedTombstones(
+    kv,
+    skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), since, false),
+    since,
+    true,
+  );
   return chain(kv.scan(unknown, STEP_RECORDS, false), (records: readonly KvPair[]): ChangeSearch => {
     if (records.some(({ value }) => isChange(value, since, ownTs))) return 'changed';
     const last = records[STEP_RECORDS - 1];

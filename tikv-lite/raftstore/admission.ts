@@ -6,7 +6,7 @@
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { ProposedCommand } from './command-codec.ts';
-import { makesRoom } from './disk-space.ts';
+import { freesSpace } from './disk-space.ts';
 import type { FlowControl, ProposalLoad, Refusal } from './flow-control.ts';
 import { expectedEntryLimit, type LargeEntrySupport, refusalBySize } from './large-entries.ts';
 import { MAX_ENTRY_BYTES, TICK_MS } from './limits.ts';
@@ -42,7 +42,7 @@ export class Admission {
     const tooLarge = refusalBySize(entryBytes, this.#ordinaryEntryBytes(), this.#parts.largeEntries);
     if (tooLarge !== undefined) return tooLarge;
     const full = this.#parts.loop.spaceProblem ?? this.#parts.health.fullFollowersProblem(region);
-    const isHelp = makesRoom(command, this.#parts.engine.state) && entryBytes <= this.#parts.log.roomBytes / 8;
+    const isHelp = freesSpace(command, this.#parts.engine.state) && entryBytes <= this.#parts.log.roomBytes / 8;
     if (full === undefined || isHelp) return this.#parts.flow.refusal(entryBytes, load);
     if (!this.#parts.health.hasMajorityWithSpace(region)) return { kind: 'disk-full', message: full };
     // The client retries while another replica takes over.

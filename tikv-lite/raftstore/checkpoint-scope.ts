@@ -10,10 +10,10 @@ import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
-import type { PeerDirectory, Resident } from './peer-directory.ts';
+import type { HostedPeer, PeerDirectory } from './peer-directory.ts';
 import { INITIAL_INDEX } from './region.ts';
 
-type CheckpointedPeer = Resident & Pick<Peer, 'peerId' | 'isInstalling' | 'checkpoint' | 'log' | 'raft'>;
+type CheckpointedPeer = HostedPeer & Pick<Peer, 'peerId' | 'isInstalling' | 'checkpoint' | 'log' | 'raft'>;
 
 export interface CompletedCheckpoint {
   readonly replicas: readonly RegionCheckpoint[];
@@ -29,7 +29,7 @@ export function captureReplicas(
   const replicas: RegionCheckpoint[] = [];
   for (const peer of peers.inKeyOrder) replicas.push(peer.checkpoint);
   for (const [regionId, tombstone] of tombstones) {
-    if (peers.get(regionId)?.isInitialised !== true) replicas.push(buried(tombstone));
+    if (peers.get(regionId)?.isInitialised !== true) replicas.push(tombstoneCheckpoint(tombstone));
   }
   return replicas;
 }
@@ -51,7 +51,7 @@ export function isFresh(replicas: readonly RegionCheckpoint[]): boolean {
   return replicas.length <= 1 && replicas.every(({ state, index }) => state === 'normal' && index <= INITIAL_INDEX);
 }
 
-function buried({ region, peerId, applied, mergedInto, installedVersion }: Tombstone): RegionCheckpoint {
+function tombstoneCheckpoint({ region, peerId, applied, mergedInto, installedVersion }: Tombstone): RegionCheckpoint {
   return { state: 'tombstone', region, peerId, ...applied, mergedInto, installedVersion };
 }
 
@@ -116,7 +116,7 @@ function afterSnapshot(
 ): RegionCheckpoint | undefined {
   if (peer?.isInstalling === true) return peer.checkpoint;
   const tombstone = tombstones.get(regionId);
-  if (tombstone?.isReplaced === true && tombstone.peerId === peerId) return buried(tombstone);
+  if (tombstone?.isReplaced === true && tombstone.peerId === peerId) return tombstoneCheckpoint(tombstone);
   const noted = log.checkpoint?.get(regionId);
   return noted?.state === 'applying' && noted.index > index ? noted : undefined;
 }

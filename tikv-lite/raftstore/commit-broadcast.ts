@@ -20,7 +20,7 @@ export class CommitBroadcast<Peer extends Committer> {
   readonly #wake: (peer: Peer) => void;
   #peers = new Set<Peer>();
   /** The peers that have sent entries, and with them their commit index, since the timer was set. */
-  #talking = new Set<Peer>();
+  #recentlyActive = new Set<Peer>();
 
   constructor(timers: Timers, wake: (peer: Peer) => void) {
     this.#timers = timers;
@@ -29,16 +29,16 @@ export class CommitBroadcast<Peer extends Committer> {
 
   /** Called after each round of a replica. */
   note(peer: Peer, hadEntries: boolean): void {
-    if (hadEntries && this.#peers.has(peer)) this.#talking.add(peer);
+    if (hadEntries && this.#peers.has(peer)) this.#recentlyActive.add(peer);
     if (!peer.raft.hasUnsentCommit || this.#peers.has(peer)) return;
     this.#peers.add(peer);
-    if (this.#peers.size === 1) this.#timers.after(BROADCAST_DELAY_MS, () => this.#tell());
+    if (this.#peers.size === 1) this.#timers.after(BROADCAST_DELAY_MS, () => this.#broadcast());
   }
 
-  #tell(): void {
-    const [peers, talking] = [this.#peers, this.#talking];
+  #broadcast(): void {
+    const [peers, talking] = [this.#peers, this.#recentlyActive];
     this.#peers = new Set();
-    this.#talking = new Set();
+    this.#recentlyActive = new Set();
     for (const peer of peers) {
       if (talking.has(peer)) this.note(peer, false);
       else if (peer.raft.hasUnsentCommit) {

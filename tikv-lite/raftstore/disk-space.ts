@@ -16,7 +16,7 @@ const CATALOG = /^[a-z]m/;
  * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
  * rejects writes buffers small ones until it recovers, but cannot destroy ranges.
  */
-export function makesRoom(command: ProposedCommand, engine: KvEngineState): boolean {
+export function freesSpace(command: ProposedCommand, engine: KvEngineState): boolean {
   if (command.kind === 'destroy-range') return engine === 'open';
   return command.kind === 'write' && command.operations.every(({ key }) => CATALOG.test(key));
 }

@@ -12,12 +12,12 @@
 
 import type { Message } from '../../raft/index.ts';
 import {
-  MAX_ARRIVED_BYTES,
   MAX_BUSY_HINT_MS,
   MAX_ENTRY_BYTES,
   MAX_PROPOSAL_BYTES,
   MAX_PROPOSALS,
   MAX_RAFT_LOG_SEGMENTS,
+  MAX_RECEIVED_BYTES,
   MAX_STALL_MS,
   MIN_BUSY_HINT_MS,
   RAFT_LOG_SEGMENTS_TO_TRIM,
@@ -41,24 +41,24 @@ export interface Refusal {
 
 /** A running total of the proposals of a region, which also updates the total of its store. */
 export class ProposalSum implements ProposalLoad {
-  readonly #whole: ProposalSum | undefined;
+  readonly #parent: ProposalSum | undefined;
   count = 0;
   bytes = 0;
 
   constructor(whole?: ProposalSum) {
-    this.#whole = whole;
+    this.#parent = whole;
   }
 
   add(bytes: number): void {
     this.count++;
     this.bytes += bytes;
-    this.#whole?.add(bytes);
+    this.#parent?.add(bytes);
   }
 
   remove(bytes: number): void {
     this.count--;
     this.bytes -= bytes;
-    this.#whole?.remove(bytes);
+    this.#parent?.remove(bytes);
   }
 }
 
@@ -97,7 +97,7 @@ export function pressureOf({ logWriteMs, engineWaitMs, raftLogSegments }: StoreB
 }
 
 /** The weight of a new sample in the moving averages of write time. */
-const NEW_SHARE = 0.2;
+const SMOOTHING_FACTOR = 0.2;
 /** The assumed throughput of one long write. Short writes do not reveal it, because the sync dominates their time. */
 const STREAMED_BYTES_PER_MS = 256 << 10;
 /** This many small proposals are admitted alongside a large value that fills their region's share. */
@@ -167,8 +167,8 @@ export class FlowControl {
     this.#arrivedInWrite = 0;
     this.#slowScore.note(ms);
     if (bytes === 0) return;
-    this.#msPerByte += NEW_SHARE * (ms / bytes - this.#msPerByte);
-    this.#msPerWrite += NEW_SHARE * (ms - this.#msPerWrite);
+    this.#msPerByte += SMOOTHING_FACTOR * (ms / bytes - this.#msPerByte);
+    this.#msPerWrite += SMOOTHING_FACTOR * (ms - this.#msPerWrite);
   }
 
   /** Called repeatedly while the loop waits for the engine to accept writes. */
@@ -196,7 +196,7 @@ export class FlowControl {
     let bytes = 0;
     for (const { data } of entries) bytes += data.length;
     const sum = this.arrivedBytes;
-    if (sum > 0 && sum + bytes > MAX_ARRIVED_BYTES) return false;
+    if (sum > 0 && sum + bytes > MAX_RECEIVED_BYTES) return false;
     this.#arrivedSince += bytes;
     return true;
   }

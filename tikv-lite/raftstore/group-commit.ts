@@ -7,7 +7,7 @@
 import type { Clock, Timers } from '../../base/index.ts';
 
 /** A shorter event-loop iteration ran no statement. */
-const BUSY_TURN_MS = 0.03;
+const BUSY_ITERATION_MS = 0.03;
 const MAX_DELAY_MS = 1.5;
 const MAX_REPLICATED_DELAY_MS = 8;
 /** A larger group would save little, and leave the event loop without work while it is replicated. */
@@ -27,7 +27,7 @@ export function afterGroupCommitDelay(
   let lastMs = sinceMs;
   const look = (): void => {
     const nowMs = clock.monotonicMs();
-    const wasBusy = nowMs - lastMs > BUSY_TURN_MS;
+    const wasBusy = nowMs - lastMs > BUSY_ITERATION_MS;
     lastMs = nowMs;
     if (wasBusy && mayWait(nowMs - sinceMs)) timers.nextTurn(look);
     else begin();

@@ -12,7 +12,7 @@ import type { StoreId } from '../../base/index.ts';
 
 export class Hibernation<P> {
   /** Each hibernated replica, with the stores of its followers (for a leader) or of its leader (for a follower). */
-  readonly #sleepers = new Map<P, readonly StoreId[]>();
+  readonly #hibernated = new Map<P, readonly StoreId[]>();
   readonly #leadersFor = new Map<StoreId, Set<P>>();
   readonly #followersOf = new Map<StoreId, Set<P>>();
   readonly #heardAtMs = new Map<StoreId, number>();
@@ -20,11 +20,11 @@ export class Hibernation<P> {
   readonly #sentAtMs = new Map<StoreId, number>();
 
   get size(): number {
-    return this.#sleepers.size;
+    return this.#hibernated.size;
   }
 
   isAsleep(peer: P): boolean {
-    return this.#sleepers.has(peer);
+    return this.#hibernated.has(peer);
   }
 
   /** Records that a message arrived from a store. */
@@ -39,18 +39,18 @@ export class Hibernation<P> {
 
   /** Hibernates a leader that has followers on these stores. */
   lullLeader(peer: P, followers: readonly StoreId[]): void {
-    this.#lull(peer, followers, this.#leadersFor);
+    this.#hibernate(peer, followers, this.#leadersFor);
   }
 
   lullFollower(peer: P, leader: StoreId): void {
-    this.#lull(peer, [leader], this.#followersOf);
+    this.#hibernate(peer, [leader], this.#followersOf);
   }
 
   /** Wakes a replica. Returns false if it was not hibernated. */
   rouse(peer: P): boolean {
-    const stores = this.#sleepers.get(peer);
+    const stores = this.#hibernated.get(peer);
     if (stores === undefined) return false;
-    this.#sleepers.delete(peer);
+    this.#hibernated.delete(peer);
     for (const storeId of stores) {
       for (const index of [this.#leadersFor, this.#followersOf]) {
         const group = index.get(storeId);
@@ -95,12 +95,12 @@ export class Hibernation<P> {
     const silent = [...this.#leadersFor].filter(([storeId]) => isSilent(storeId));
     if (silent.length < 2) return new Set();
     const leaders = silent.flatMap(([, group]) => [...group]);
-    return new Set(leaders.filter((leader) => (this.#sleepers.get(leader) ?? []).filter(isSilent).length >= 2));
+    return new Set(leaders.filter((leader) => (this.#hibernated.get(leader) ?? []).filter(isSilent).length >= 2));
   }
 
-  #lull(peer: P, stores: readonly StoreId[], index: Map<StoreId, Set<P>>): void {
+  #hibernate(peer: P, stores: readonly StoreId[], index: Map<StoreId, Set<P>>): void {
     this.rouse(peer);
-    this.#sleepers.set(peer, stores);
+    this.#hibernated.set(peer, stores);
     for (const storeId of stores) {
       const group = index.get(storeId);
       if (group === undefined) index.set(storeId, new Set([peer]));

@@ -8,9 +8,9 @@ import type { TimerHandle, Timers } from '../../base/index.ts';
 /** The amount of log that justifies a checkpoint. */
 const MIN_BYTES = 8 << 20;
 /** The interval between idle checks. A large statement may read for some seconds between its writes. */
-const LOOK_MS = 5000;
+const CHECK_INTERVAL_MS = 5000;
 /** The store counts as idle if it wrote at most this much between two checks. */
-const QUIET_BYTES = 64 << 10;
+const MAX_IDLE_BYTES = 64 << 10;
 
 export interface IdleCheckpointHost {
   readonly timers: Timers;
@@ -36,7 +36,7 @@ export class IdleCheckpoint {
     const writtenBytes = this.#host.writtenBytes();
     if (this.#timer !== undefined || writtenBytes - this.#checkpointedBytes < MIN_BYTES) return;
     this.#seenBytes = writtenBytes;
-    this.#timer = this.#host.timers.after(LOOK_MS, () => this.#look());
+    this.#timer = this.#host.timers.after(CHECK_INTERVAL_MS, () => this.#checkIdle());
   }
 
   /** Called when any checkpoint starts. */
@@ -44,9 +44,9 @@ export class IdleCheckpoint {
     this.#checkpointedBytes = this.#host.writtenBytes();
   }
 
-  #look(): void {
+  #checkIdle(): void {
     this.#timer = undefined;
-    if (this.#host.writtenBytes() - this.#seenBytes > QUIET_BYTES) this.noteWritten();
+    if (this.#host.writtenBytes() - this.#seenBytes > MAX_IDLE_BYTES) this.noteWritten();
     else if (this.#host.writtenBytes() - this.#checkpointedBytes >= MIN_BYTES) this.#host.makeCheckpoint();
   }
 

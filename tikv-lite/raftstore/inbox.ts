@@ -4,9 +4,9 @@ import type { StoreId } from '../../base/index.ts';
 import { entriesSize, type Message } from '../../raft/index.ts';
 import type { ConsistencyChecker } from './consistency/consistency-checker.ts';
 import type { FlowControl } from './flow-control.ts';
-import { MAX_HELD_MESSAGES } from './limits.ts';
+import { MAX_DEFERRED_MESSAGES } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import { answerTo, routeMessage } from './message-routing.ts';
+import { replyTo, routeMessage } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
 import type { PeerDestruction } from './peer-destruction.ts';
 import type { PeerDirectory } from './peer-directory.ts';
@@ -34,7 +34,7 @@ export interface InboxParts {
 export class Inbox {
   readonly #parts: InboxParts;
   /** Messages held for replicas that a split is about to create. The oldest are dropped first. */
-  #held: RegionMessage[] = [];
+  #deferredMessages: RegionMessage[] = [];
 
   constructor(parts: InboxParts) {
     this.#parts = parts;
@@ -60,7 +60,7 @@ export class Inbox {
     });
     if (verdict === 'deliver' && resident !== undefined) this.#deliver(resident, message);
     else if (verdict === 'create') this.#deliver(this.#parts.registry.createBlank(message), message);
-    else if (verdict === 'hold') this.#hold(message);
+    else if (verdict === 'hold') this.#defer(message);
     else if (verdict === 'remove-own' && resident !== undefined) this.#removeOutdated(resident, message);
     else if (verdict === 'note-members' && resident !== undefined) {
       if (message.committed !== undefined) resident.raft.learnCommitted(message.committed);
@@ -68,7 +68,7 @@ export class Inbox {
     } else if (verdict === 'note-merged' && resident !== undefined && message.mergeTarget !== undefined) {
       this.#parts.stale.noteMerged(resident, message.mergeTarget);
     } else {
-      const answer = answerTo(
+      const answer = replyTo(
         verdict,
         message,
         resident && { region: resident.region, applied: resident.applier.last },
@@ -98,13 +98,13 @@ export class Inbox {
     peer.published.cache.meet(from, peer.region.peers);
     this.#parts.clock.heed(peer, arrived);
     if (arrived.signal === 'replica-hash') this.#parts.consistency.receive(arrived);
-    if (message === undefined || this.#lacksRoomFor(message) || !this.#parts.flow.takesEntries(message)) return;
+    if (message === undefined || this.#lacksSpaceFor(message) || !this.#parts.flow.takesEntries(message)) return;
     peer.raft.step(message);
     this.#parts.loop.attend(peer);
   }
 
   /** A follower with a full disk drops the entries that do not fit into its log, because a failed write would stop it. */
-  #lacksRoomFor({ type, entries }: Message): boolean {
+  #lacksSpaceFor({ type, entries }: Message): boolean {
     if (type !== 'MsgApp' || this.#parts.log.spareFailure === undefined) return false;
     return (
       entries.some(({ data }) => data.length > 0) &&
@@ -112,15 +112,16 @@ export class Inbox {
     );
   }
 
-  #hold(message: RegionMessage): void {
-    this.#held.push(message);
-    if (this.#held.length > MAX_HELD_MESSAGES) this.#held.splice(0, MAX_HELD_MESSAGES / 2);
+  #defer(message: RegionMessage): void {
+    this.#deferredMessages.push(message);
+    if (this.#deferredMessages.length > MAX_DEFERRED_MESSAGES)
+      this.#deferredMessages.splice(0, MAX_DEFERRED_MESSAGES / 2);
   }
 
   /** Delivers the messages that arrived before a split created the replica. */
   deliverHeld(peer: Peer): void {
-    const waiting = this.#held.filter(({ regionId }) => regionId === peer.regionId);
-    this.#held = this.#held.filter(({ regionId }) => regionId !== peer.regionId);
+    const waiting = this.#deferredMessages.filter(({ regionId }) => regionId === peer.regionId);
+    this.#deferredMessages = this.#deferredMessages.filter(({ regionId }) => regionId !== peer.regionId);
     for (const message of waiting) if (message.to.peerId === peer.peerId) this.#deliver(peer, message);
   }
 }

@@ -47,17 +47,17 @@ export const RAFT_LIMITS = {
  * The limit on received entries that are not in the log yet. Further append messages are dropped, and Raft resends
  * them.
  */
-export const MAX_ARRIVED_BYTES = 256 << 20;
+export const MAX_RECEIVED_BYTES = 256 << 20;
 /**
  * The limit on applied writes that LevelDB has not taken yet. Beyond it the store loop stalls, and with it all writers.
  */
 export const MAX_ENGINE_PENDING_BYTES = 64 << 20;
 /** The lower limit at which commands with many keys wait. */
-export const MAX_ENGINE_PENDING_BYTES_FOR_MANY = 24 << 20;
+export const MAX_BULK_PENDING_BYTES = 24 << 20;
 /**
  * The limit on vote requests held for replicas that a split is about to create. Beyond it the older half is dropped.
  */
-export const MAX_HELD_MESSAGES = 1024;
+export const MAX_DEFERRED_MESSAGES = 1024;
 /** Free disk space below which writes are refused with 'disk-full'. */
 export const MIN_FREE_DISK_BYTES = 16 << 20;
 /** The number of loop rounds before the store yields the event loop. */
@@ -100,15 +100,15 @@ export const ELECTION_TICKS = 10;
  */
 export const ELECTION_SPREAD_TICKS = 5;
 /** The maximum number of late ticks caught up at once. It is less than the election timeout minus two heartbeats. */
-export const MAX_TICKS_AT_ONCE = 5;
+export const MAX_CATCH_UP_TICKS = 5;
 /** A store counts as alive if it was heard within this time, which is less than late ticks can catch up. */
-export const ALIVE_MS = 4 * TICK_MS;
+export const KEEPALIVE_MS = 4 * TICK_MS;
 /** The most time between two ticks that counts towards the silence of other stores. */
 export const MAX_COUNTED_TICK_GAP_MS = 2 * TICK_MS;
 /** How long a leader may be silent while its store is alive. */
 export const LATE_LEADER_MS = 3000;
 /** The minimum delay before a candidate that would lose asks for votes again. */
-export const ASK_AGAIN_TICKS = 3;
+export const VOTE_RETRY_TICKS = 3;
 export const HEARTBEAT_TICKS = 2;
 /**
  * A store sends a heartbeat for its hibernated leaders at the first tick this long after its last message to a store. Like
@@ -143,9 +143,9 @@ export const MAX_EVACUATED_LEADERS = 2048;
 /** The minimum interval between two attempts of an unfit store to hand over the same region. */
 export const EVACUATE_AGAIN_MS = 2500;
 /** An unfit store hands over only to stores that it has heard within this time. */
-export const MAX_HEIR_SILENCE_MS = 2000;
+export const MAX_TRANSFEREE_SILENCE_MS = 2000;
 /** The additional ticks that a replica on an unfit store waits before it campaigns, so that another one wins. */
-export const UNFIT_ELECTION_TICKS = ELECTION_TICKS;
+export const UNHEALTHY_ELECTION_TICKS = ELECTION_TICKS;
 /** The reason of a trouble is cut off at this length. */
 export const MAX_REASON_LENGTH = 500;
 
@@ -158,7 +158,7 @@ export const LEADERLESS_TICKS = 10 * ELECTION_TICKS;
 /** The number of tombstones kept. Once one is evicted, this store no longer notifies the stale peers of that region. */
 export const MAX_TOMBSTONES = 16_384;
 /** The minimum interval between a replica's stale peer checks. */
-export const ASK_STALE_AGAIN_MS = 1000;
+export const STALE_CHECK_RETRY_MS = 1000;
 
 /** Entries that a follower of a merging region may lag behind, TiKV's merge-max-log-gap, and their bytes. */
 export const MERGE_MAX_LOG_GAP = 10;

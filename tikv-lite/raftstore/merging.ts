@@ -82,7 +82,7 @@ export function regionAfterMerge(target: Region, source: Region): Region {
 }
 
 /** What a live or removed replica of a merge target knows about the target's log. */
-export interface Witness {
+export interface TargetState {
   readonly epoch: RegionEpoch;
   /** The region version of its last snapshot, whose history the replica does not know. 0 if it had none. */
   readonly installedVersion: number;
@@ -92,7 +92,11 @@ export interface Witness {
  * Returns whether the target's log has passed the point at which it could have merged the stopped `source`, without
  * doing so. A snapshot from after the merge proves nothing; it has a later version than both regions.
  */
-export function hasPassed(expected: RegionEpoch, source: RegionEpoch, { epoch, installedVersion }: Witness): boolean {
+export function isPastMergeEpoch(
+  expected: RegionEpoch,
+  source: RegionEpoch,
+  { epoch, installedVersion }: TargetState,
+): boolean {
   const isPast = epoch.version > expected.version || epoch.confVer > expected.confVer;
   return isPast && installedVersion <= Math.max(expected.version, source.version);
 }

@@ -27,7 +27,7 @@ export interface Tombstone {
   readonly isReplaced?: boolean | undefined;
 }
 
-interface Resident {
+interface LocalPeer {
   readonly peerId: PeerId;
   readonly region: Region;
   readonly isInitialised: boolean;
@@ -36,8 +36,8 @@ interface Resident {
 }
 
 /** The store state that determines how a message is routed. */
-export interface Surroundings {
-  readonly resident: Resident | undefined;
+export interface RoutingContext {
+  readonly resident: LocalPeer | undefined;
   readonly tombstone: Tombstone | undefined;
   /** The replica that was here is gone, but its log and data are not yet. */
   readonly isLeaving: boolean;
@@ -47,7 +47,7 @@ export interface Surroundings {
   readonly isCovered: () => boolean;
 }
 
-export type Verdict =
+export type RoutingDecision =
   | 'deliver'
   | 'drop'
   /** Make an uninitialised replica and deliver. */
@@ -72,7 +72,7 @@ export type Verdict =
  * `region`.
  */
 function isFromFormerMember(message: RegionMessage, region: Region): boolean {
-  return !isBlank(message) && message.epoch.confVer < region.epoch.confVer && !isMember(message.from, region);
+  return !hasEmptyEpoch(message) && message.epoch.confVer < region.epoch.confVer && !isMember(message.from, region);
 }
 
 function isMember({ peerId }: { readonly peerId: PeerId }, { peers }: Region): boolean {
@@ -80,7 +80,7 @@ function isMember({ peerId }: { readonly peerId: PeerId }, { peers }: Region): b
 }
 
 /** From a replica that waits for its first snapshot. */
-function isBlank({ epoch }: RegionMessage): boolean {
+function hasEmptyEpoch({ epoch }: RegionMessage): boolean {
   return epoch.confVer === 0;
 }
 
@@ -95,31 +95,36 @@ function isVoteRequest(type: string): boolean {
 }
 
 /** Returns whether the sender has no leader and is looking for the state of its region. */
-function isSearching({ message, signal }: RegionMessage): boolean {
+function isSeekingLeader({ message, signal }: RegionMessage): boolean {
   return signal === 'check-stale-peer' || (message !== undefined && isVoteRequest(message.type));
 }
 
 /** Returns whether the message is a notification that must not be replied to. */
-function isVerdict({ signal }: RegionMessage): boolean {
+function isNotification({ signal }: RegionMessage): boolean {
   return signal === 'tombstone' || signal === 'merged' || signal === 'check-stale-peer-response';
 }
 
-export function routeMessage(message: RegionMessage, around: Surroundings): Verdict {
+export function routeMessage(message: RegionMessage, around: RoutingContext): RoutingDecision {
   const { resident } = around;
-  if (resident === undefined) return judgeForAbsent(message, around);
+  if (resident === undefined) return routeToMissingPeer(message, around);
   const { peerId } = message.to;
   if (resident.isInitialised && isFromFormerMember(message, resident.region)) {
-    return isVerdict(message) ? 'drop' : 'answer-tombstone';
+    return isNotification(message) ? 'drop' : 'answer-tombstone';
   }
-  if (resident.isServing && isBlank(message) && isSearching(message) && !isMember(message.from, resident.region)) {
+  if (
+    resident.isServing &&
+    hasEmptyEpoch(message) &&
+    isSeekingLeader(message) &&
+    !isMember(message.from, resident.region)
+  ) {
     return 'answer-tombstone';
   }
-  if (peerId === resident.peerId) return judgeForResident(message, resident);
+  if (peerId === resident.peerId) return routeToExistingPeer(message, resident);
   if (peerId < resident.peerId || !isNewer(message, resident.region)) return 'drop';
   return 'remove-own';
 }
 
-function judgeForResident(message: RegionMessage, { region, isInitialised }: Resident): Verdict {
+function routeToExistingPeer(message: RegionMessage, { region, isInitialised }: LocalPeer): RoutingDecision {
   if (message.signal === 'merged') return isInitialised && message.mergeTarget !== undefined ? 'note-merged' : 'drop';
   if (message.signal === 'check-stale-peer-response') return 'note-members';
   if (message.signal !== 'tombstone') return 'deliver';
@@ -130,16 +135,16 @@ function isNewer({ epoch }: RegionMessage, { epoch: own }: Region): boolean {
   return epoch.confVer > own.confVer;
 }
 
-function judgeForAbsent(message: RegionMessage, around: Surroundings): Verdict {
+function routeToMissingPeer(message: RegionMessage, around: RoutingContext): RoutingDecision {
   const { tombstone } = around;
-  if (isVerdict(message)) return 'drop';
+  if (isNotification(message)) return 'drop';
   if (tombstone !== undefined) {
     if (isFromFormerMember(message, tombstone.region)) return 'answer-tombstone';
     if (tombstone.mergedInto !== undefined) {
-      if (!isSearching(message)) return 'drop';
-      return isBlank(message) ? 'answer-tombstone' : 'answer-merged';
+      if (!isSeekingLeader(message)) return 'drop';
+      return hasEmptyEpoch(message) ? 'answer-tombstone' : 'answer-merged';
     }
-    if (message.to.peerId <= tombstone.peerId) return isSearching(message) ? 'answer-members' : 'drop';
+    if (message.to.peerId <= tombstone.peerId) return isSeekingLeader(message) ? 'answer-members' : 'drop';
   }
   if (around.isLeaving || !isFirstContact(message)) return 'drop';
   const waitsForSplit = around.hasLog || around.isCovered();
@@ -150,8 +155,8 @@ function judgeForAbsent(message: RegionMessage, around: Surroundings): Verdict {
 /**
  * Builds the reply to a message that is not delivered. `resident` is the local replica, and `applied` its last entry.
  */
-export function answerTo(
-  verdict: Verdict,
+export function replyTo(
+  verdict: RoutingDecision,
   { from, to }: RegionMessage,
   resident: { readonly region: Region; readonly applied: EntryId } | undefined,
   tombstone: Tombstone | undefined,

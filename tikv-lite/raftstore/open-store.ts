@@ -89,12 +89,12 @@ export interface StoreOptions {
   readonly openLog?: ((options: RaftLogOptions) => Promise<RaftLog>) | undefined;
   /** What a new store begins with; by default store 1 with a region of its own over the whole key space. */
   readonly bootstrap?: Bootstrap;
-  /** The result of `claimDirectory`, if the caller has already called it. The store releases it. */
-  readonly claimed?: ClaimedDirectory | undefined;
+  /** The result of `lockStoreDirectory`, if the caller has already called it. The store releases it. */
+  readonly claimed?: LockedDirectory | undefined;
 }
 
 /** A data directory that is locked and verified, and has not been changed yet. */
-export interface ClaimedDirectory {
+export interface LockedDirectory {
   /** Undefined if no store was created in it yet. */
   readonly identity: StoredIdentity | undefined;
   /** Hands over what was read. It can be called once, so that the contents of the log are not retained. */
@@ -134,9 +134,9 @@ const FIRST_PEER = 3 as PeerId;
  * Rejects with StoreError ('locked', 'format-too-new', 'corrupt', 'mismatch') or DiskError; then nothing stays open.
  */
 export async function openStore(env: Env, options: StoreOptions): Promise<Store> {
-  const claimed = options.claimed ?? (await claimDirectory(env, options));
+  const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
-    return await openClaimed(env, options, claimed);
+    return await openLocked(env, options, claimed);
   } catch (error) {
     await claimed.release();
     throw error;
@@ -147,14 +147,14 @@ export async function openStore(env: Env, options: StoreOptions): Promise<Store>
  * Locks the directory and proves that its files are complete. A caller that changes anything before it opens the store,
  * such as PD's files, calls this first. Rejects as `openStore`.
  */
-export async function claimDirectory(
+export async function lockStoreDirectory(
   { disk, timers }: Pick<Env, 'disk' | 'timers'>,
   options: {
     readonly directory: string;
     readonly segmentBytes?: number | undefined;
     readonly openEngine?: StoreOptions['openEngine'] | undefined;
   },
-): Promise<ClaimedDirectory> {
+): Promise<LockedDirectory> {
   const { directory, segmentBytes = DEFAULT_SEGMENT_BYTES } = options;
   await disk.makeDirectory(directory);
   const lock = await takeLock(disk, directory);
@@ -178,7 +178,7 @@ export async function claimDirectory(
       storeId,
       engine,
     });
-    const take: ClaimedDirectory['take'] = () => {
+    const take: LockedDirectory['take'] = () => {
       const taken = { ...defined(files, 'a claimed directory is opened once'), engine };
       files = undefined;
       engine = undefined;
@@ -201,14 +201,14 @@ export async function takeLock(disk: Disk, directory: string): Promise<{ release
   }
 }
 
-async function openClaimed(env: Env, options: StoreOptions, claimed: ClaimedDirectory): Promise<Store> {
+async function openLocked(env: Env, options: StoreOptions, claimed: LockedDirectory): Promise<Store> {
   const { directory } = options;
   const { identity, release: releaseLock } = claimed;
   const segmentBytes = options.segmentBytes ?? DEFAULT_SEGMENT_BYTES;
   assert(segmentBytes >= MIN_SEGMENT_BYTES, `log segments of ${segmentBytes} bytes are too small`);
   // The engine first: its kernel lock also keeps out processes of other containers, before the log is touched.
   const { log: stored, levelFiles, engine: given } = claimed.take();
-  const engine = await withCache(given ?? (await openLevelBelow(env, options, levelFiles)), options);
+  const engine = await withCache(given ?? (await openLevelDb(env, options, levelFiles)), options);
   let log: RaftLog | undefined;
   try {
     log = await (options.openLog ?? openRaftLog)({
@@ -261,7 +261,7 @@ async function withCache(engine: KvEngine, options: StoreOptions): Promise<KvEng
  * LevelDB recovers its WAL into SSTables, which needs as much space again. On a full disk the WAL is emptied instead,
  * because the Raft log has all unflushed writes and replays them.
  */
-async function openLevelBelow(env: Env, options: StoreOptions, files: StoredFiles | undefined): Promise<KvEngine> {
+async function openLevelDb(env: Env, options: StoreOptions, files: StoredFiles | undefined): Promise<KvEngine> {
   const { clock, disk, timers } = env;
   const directory = `${options.directory}/kv`;
   const { blockCacheBytes, writeBufferBytes } = options;
@@ -334,7 +334,7 @@ export async function recordFeatureVersion(disk: Disk, directory: string, featur
 /** Makes the first region, if any. `STORE` comes last, so that a crash on the way starts over. */
 async function bootstrap(env: Env, options: StoreOptions, log: RaftLog, engine: KvEngine): Promise<StoredIdentity> {
   const { directory } = options;
-  const { clusterId, storeId, region } = options.bootstrap ?? aloneInCluster(env);
+  const { clusterId, storeId, region } = options.bootstrap ?? singleStoreBootstrap(env);
   if (region === undefined) await log.write(checkpointItems([]));
   else await makeRegion(region, storeId, log, engine);
   const identity: StoredIdentity = { format: BASELINE_FORMAT, clusterId, storeId };
@@ -370,7 +370,7 @@ async function makeRegion(region: Region, storeId: StoreId, log: RaftLog, engine
 }
 
 /** Returns the first region of a store that was created without PD. */
-export function firstRegionAlone(storeId: StoreId): Region {
+export function singleReplicaRegion(storeId: StoreId): Region {
   return {
     regionId: FIRST_REGION,
     range: { start: MIN_KEY },
@@ -379,8 +379,8 @@ export function firstRegionAlone(storeId: StoreId): Region {
   };
 }
 
-function aloneInCluster(env: Env): Bootstrap {
-  const region = firstRegionAlone(FIRST_STORE);
+function singleStoreBootstrap(env: Env): Bootstrap {
+  const region = singleReplicaRegion(FIRST_STORE);
   return { clusterId: 1 + env.random.below(2 ** 47), storeId: FIRST_STORE, region };
 }
 

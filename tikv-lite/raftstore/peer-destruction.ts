@@ -46,9 +46,9 @@ export class PeerDestruction<P extends DestroyedPeer> {
   /** Only the newest are kept, because every checkpoint stores all of them. */
   readonly tombstones = new LruCache<RegionId, Tombstone>(MAX_TOMBSTONES);
   /** The removed replicas whose log and data still exist. */
-  readonly #leaving = new Map<RegionId, KeyRange>();
+  readonly #destroying = new Map<RegionId, KeyRange>();
   /** The ranges without a replica at startup that have not been cleaned yet. */
-  readonly #unclaimed = new Set<KeyRange>();
+  readonly #orphanedRanges = new Set<KeyRange>();
 
   constructor(host: PeerDestructionHost<P>) {
     this.#host = host;
@@ -56,19 +56,19 @@ export class PeerDestruction<P extends DestroyedPeer> {
 
   /** Whether log and data of a replica that was removed are not gone yet. */
   isLeaving(regionId: RegionId): boolean {
-    return this.#leaving.has(regionId);
+    return this.#destroying.has(regionId);
   }
 
   /** Whether data in `range` may still be of a replica that was removed. */
   isBeingCleared(range: KeyRange): boolean {
-    return [...this.#leaving.values(), ...this.#unclaimed].some((leaving) => rangesOverlap(leaving, range));
+    return [...this.#destroying.values(), ...this.#orphanedRanges].some((leaving) => rangesOverlap(leaving, range));
   }
 
   /** For a store that was just opened: removes what replicas that went before it stopped have left. */
   clearUnclaimed(): void {
     const everything: KeyRange = { start: MIN_KEY };
-    for (const gap of uncovered(everything, this.#host.regionsIn(everything))) this.#unclaimed.add(gap);
-    this.#clearEach([...this.#unclaimed]).catch((error: unknown) => {
+    for (const gap of uncovered(everything, this.#host.regionsIn(everything))) this.#orphanedRanges.add(gap);
+    this.#clearEach([...this.#orphanedRanges]).catch((error: unknown) => {
       this.#host.logger?.warn(
         { error: String(error) },
         'failed to delete the data of removed replicas; will retry at the next start',
@@ -81,10 +81,10 @@ export class PeerDestruction<P extends DestroyedPeer> {
       for (const gap of gaps) {
         if (this.#host.isOver()) return;
         await this.#clearData(gap);
-        this.#unclaimed.delete(gap);
+        this.#orphanedRanges.delete(gap);
       }
     } finally {
-      this.#unclaimed.clear();
+      this.#orphanedRanges.clear();
     }
   }
 
@@ -98,7 +98,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
     peer.remove();
     this.#host.forget(peer);
     this.tombstones.set(regionId, { ...rest, peerId, applied, installedVersion });
-    this.#leaving.set(regionId, peer.region.range);
+    this.#destroying.set(regionId, peer.region.range);
     logger?.info({ regionId, peerId }, 'a replica was removed');
     this.#retire(regionId, clearsData).catch((error: unknown) => {
       logger?.warn(
@@ -111,8 +111,8 @@ export class PeerDestruction<P extends DestroyedPeer> {
   /** Purges the replica's log through a checkpoint, then deletes its data. */
   async #retire(regionId: RegionId, hasData: boolean): Promise<void> {
     while (!(await this.#isCheckpointed())) await this.#host.pause(SPACE_CHECK_MS);
-    if (hasData) await this.#clearData(this.#leaving.get(regionId));
-    this.#leaving.delete(regionId);
+    if (hasData) await this.#clearData(this.#destroying.get(regionId));
+    this.#destroying.delete(regionId);
   }
 
   /** Makes a checkpoint; false when that failed and may be tried again. */

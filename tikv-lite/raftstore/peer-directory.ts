@@ -7,7 +7,7 @@ import { assert, type Key, type KeyRange, partitionPoint, type RegionId } from '
 import type { Region } from '../../pd/index.ts';
 
 /** What the directory has to know of a replica. */
-export interface Resident {
+export interface HostedPeer {
   readonly regionId: RegionId;
   readonly region: Region;
   /** User keys. */
@@ -16,15 +16,15 @@ export interface Resident {
   readonly isInitialised: boolean;
 }
 
-function ends(range: KeyRange, start: Key): boolean {
+function endsBefore(range: KeyRange, start: Key): boolean {
   return range.end !== undefined && range.end <= start;
 }
 
 export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
-  return !ends(a, b.start) && !ends(b, a.start);
+  return !endsBefore(a, b.start) && !endsBefore(b, a.start);
 }
 
-export class PeerDirectory<P extends Resident> {
+export class PeerDirectory<P extends HostedPeer> {
   readonly #byId = new Map<RegionId, P>();
   /** Initialised ones, by their start among the region keys. */
   readonly #byKey: P[] = [];
@@ -50,7 +50,7 @@ export class PeerDirectory<P extends Resident> {
   add(peer: P): void {
     assert(!this.#byId.has(peer.regionId), `one replica of region ${peer.regionId} per store`);
     this.#byId.set(peer.regionId, peer);
-    if (peer.isInitialised) this.#place(peer);
+    if (peer.isInitialised) this.#insertByKey(peer);
   }
 
   remove(peer: P): void {
@@ -66,19 +66,19 @@ export class PeerDirectory<P extends Resident> {
       if (at >= 0) this.#byKey.splice(at, 1);
     }
     change();
-    for (const peer of peers) if (this.#byId.get(peer.regionId) === peer && peer.isInitialised) this.#place(peer);
+    for (const peer of peers) if (this.#byId.get(peer.regionId) === peer && peer.isInitialised) this.#insertByKey(peer);
   }
 
   /** The replica whose range holds a user key. */
   atUserKey(key: Key): P | undefined {
-    const peer = this.#byKey[this.#firstBehind((one) => one.regionRange.start <= key) - 1];
-    return peer === undefined || ends(peer.regionRange, key) ? undefined : peer;
+    const peer = this.#byKey[this.#partitionPoint((one) => one.regionRange.start <= key) - 1];
+    return peer === undefined || endsBefore(peer.regionRange, key) ? undefined : peer;
   }
 
   /** Replicas whose range meets a range of region keys, in key order. */
   overlapping(range: KeyRange): readonly P[] {
     const found: P[] = [];
-    let at = this.#firstBehind((one) => one.region.range.start <= range.start) - 1;
+    let at = this.#partitionPoint((one) => one.region.range.start <= range.start) - 1;
     for (at = Math.max(0, at); at < this.#byKey.length; at++) {
       const peer = this.#byKey[at];
       if (peer === undefined || (range.end !== undefined && peer.region.range.start >= range.end)) break;
@@ -87,9 +87,9 @@ export class PeerDirectory<P extends Resident> {
     return found;
   }
 
-  #place(peer: P): void {
+  #insertByKey(peer: P): void {
     const { range } = peer.region;
-    const at = this.#firstBehind((one) => one.region.range.start <= range.start);
+    const at = this.#partitionPoint((one) => one.region.range.start <= range.start);
     const [before, behind] = [this.#byKey[at - 1], this.#byKey[at]];
     assert(
       before === undefined || !rangesOverlap(before.region.range, range),
@@ -103,7 +103,7 @@ export class PeerDirectory<P extends Resident> {
   }
 
   /** How many at the beginning satisfy `isBefore`. */
-  #firstBehind(isBefore: (peer: P) => boolean): number {
+  #partitionPoint(isBefore: (peer: P) => boolean): number {
     return partitionPoint(0, this.#byKey.length, (at) => isBefore(this.#byKey[at]!));
   }
 }

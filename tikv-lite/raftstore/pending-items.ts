@@ -20,15 +20,15 @@ export interface HardStateOwner {
 }
 
 export class PendingItems {
-  #foundations: LogItem[] = [];
+  #initialItems: LogItem[] = [];
   readonly #owners = new Set<HardStateOwner>();
 
   get isEmpty(): boolean {
-    return this.#foundations.length === 0 && this.#owners.size === 0;
+    return this.#initialItems.length === 0 && this.#owners.size === 0;
   }
 
   add(items: readonly LogItem[]): void {
-    this.#foundations.push(...items);
+    this.#initialItems.push(...items);
   }
 
   /** The replica's hard state goes into the next group, whatever else does. */
@@ -37,8 +37,8 @@ export class PendingItems {
   }
 
   takeFoundations(): readonly LogItem[] {
-    const taken = this.#foundations;
-    this.#foundations = [];
+    const taken = this.#initialItems;
+    this.#initialItems = [];
     return taken;
   }
 

@@ -11,7 +11,7 @@ import type { DivergedReplicas } from './consistency/diverged-replicas.ts';
 import type { Inbox } from './inbox.ts';
 import { MERGE_TRANSFER_TICKS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
-import { hasPassed, sameEpoch } from './merging.ts';
+import { isPastMergeEpoch, sameEpoch } from './merging.ts';
 import type { Peer } from './peer/peer.ts';
 import type { PeerDestruction } from './peer-destruction.ts';
 import type { PeerDirectory } from './peer-directory.ts';
@@ -117,7 +117,7 @@ export class RegionChanges {
       target === undefined
         ? end && { epoch: end.region.epoch, installedVersion: end.installedVersion }
         : { epoch: target.epoch, installedVersion: target.installation.version };
-    if (witness !== undefined && hasPassed(expected.epoch, source.epoch, witness)) source.merging.rollBack();
+    if (witness !== undefined && isPastMergeEpoch(expected.epoch, source.epoch, witness)) source.merging.rollBack();
     else if (this.#parts.clock.ticks % MERGE_TRANSFER_TICKS === 0) {
       this.#parts.stale.ask(source);
       source.leadership.transferToAny();

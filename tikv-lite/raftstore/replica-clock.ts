@@ -12,11 +12,11 @@ import {
 } from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
 import type { Peer } from './peer/peer.ts';
-import type { PeerDirectory, Resident } from './peer-directory.ts';
+import type { HostedPeer, PeerDirectory } from './peer-directory.ts';
 import { StallTolerantClock } from './stall-tolerant-clock.ts';
 import { type PeerSignal, type RegionMessage, signalOf } from './transport.ts';
 
-export type TickedPeer = Resident &
+export type TickedPeer = HostedPeer &
   Pick<
     Peer,
     'peerId' | 'peer' | 'region' | 'leader' | 'isLeader' | 'isRemoved' | 'raft' | 'log' | 'sleep' | 'merging' | 'stir'
@@ -50,15 +50,15 @@ export class ReplicaClock<P extends TickedPeer> {
   #ticks = 0;
   #tickedAtMs = 0;
   #staleCheck: Iterator<P> | undefined;
-  readonly #attention: StallTolerantClock;
+  readonly #stallTolerantClock: StallTolerantClock;
 
   constructor(host: ReplicaClockHost<P>) {
     this.#host = host;
-    this.#attention = new StallTolerantClock(() => host.monotonicMs());
+    this.#stallTolerantClock = new StallTolerantClock(() => host.monotonicMs());
   }
 
   get attentiveMs(): number {
-    return this.#attention.nowMs;
+    return this.#stallTolerantClock.nowMs;
   }
 
   get ticks(): number {
@@ -107,7 +107,7 @@ export class ReplicaClock<P extends TickedPeer> {
   tick(): boolean {
     this.#ticks++;
     this.#tickedAtMs = this.#host.monotonicMs();
-    this.#attention.tick();
+    this.#stallTolerantClock.tick();
     const signals: RegionMessage[] = [];
     for (const peer of this.#ticking) {
       if (peer.raft.needsTicks) this.#tickOne(peer, signals);
@@ -115,8 +115,8 @@ export class ReplicaClock<P extends TickedPeer> {
     }
     if (this.#ticks % LOG_TRIM_TICKS === 0) trimLogs(this.#host.peers.all(), this.#host.logQuotaBytes());
     if (this.#ticks % NEIGHBOUR_TICKS === 0) this.#host.prepare(neighboursOf(this.#host.peers.all()));
-    this.#watchSleepers();
-    this.#doubtSome();
+    this.#checkHibernated();
+    this.#checkStalePeers();
     if (signals.length > 0) this.#host.send(signals);
     this.#isRunning = this.#ticking.size > 0 || this.#hibernation.size > 0;
     return this.#isRunning;
@@ -132,7 +132,7 @@ export class ReplicaClock<P extends TickedPeer> {
     if (peer.sleep.isForgotten && leader !== undefined) signals.push(signalOf(region, peer.peer, leader, 'wake-up'));
   }
 
-  #watchSleepers(): void {
+  #checkHibernated(): void {
     if (this.#hibernation.size === 0) return;
     const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
     for (const peer of orphans) peer.raft.noteSilence();
@@ -146,7 +146,7 @@ export class ReplicaClock<P extends TickedPeer> {
   }
 
   /** Checks a few hibernated replicas per tick, so that each is checked once per `STALE_CHECK_MS`. */
-  #doubtSome(): void {
+  #checkStalePeers(): void {
     const { peers } = this.#host;
     const checkTicks = STALE_CHECK_MS / TICK_MS;
     if (this.#ticks % Math.ceil(checkTicks / Math.max(1, peers.size)) !== 0) return;

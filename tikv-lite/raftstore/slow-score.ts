@@ -9,11 +9,11 @@ export const SLOW_WRITE_MS = 500;
 /** The share of slow writes at which the score doubles. */
 const FULL_SHARE = 0.1;
 const RECOVERY_MS = 5 * 60_000;
-const LEAST = 1;
+const MIN_SLOW_SCORE = 1;
 export const MAX_SLOW_SCORE = 100;
 
 export class SlowScore {
-  #value = LEAST;
+  #value = MIN_SLOW_SCORE;
   #writes = 0;
   #slowWrites = 0;
   #roundBeganMs: number;
@@ -40,7 +40,7 @@ export class SlowScore {
     const passedMs = nowMs - this.#roundBeganMs;
     if (slow === 0) this.#value -= (passedMs * MAX_SLOW_SCORE) / RECOVERY_MS;
     else this.#value *= 1 + Math.min(1, slow / writes / FULL_SHARE);
-    this.#value = Math.min(MAX_SLOW_SCORE, Math.max(LEAST, this.#value));
+    this.#value = Math.min(MAX_SLOW_SCORE, Math.max(MIN_SLOW_SCORE, this.#value));
     this.#writes = 0;
     this.#slowWrites = 0;
     this.#roundBeganMs = nowMs;

@@ -107,7 +107,7 @@ export class SplitChecker {
       for (const region of due) {
         if (this.#rounds.isClosed) return;
         const keys = await (this.#measuring = this.#measure(store.engine, region));
-        if (keys.length > 0 && !this.#rounds.isClosed) await this.#ask(region, keys);
+        if (keys.length > 0 && !this.#rounds.isClosed) await this.#requestSplit(region, keys);
       }
     } catch (error) {
       this.#options.logger?.warn({ err: error }, 'failed to check region sizes; will retry');
@@ -142,7 +142,7 @@ export class SplitChecker {
     return await findSplitKeys(engine, region.range, parts);
   }
 
-  async #ask(checked: RegionKv, keys: readonly Key[]): Promise<void> {
+  async #requestSplit(checked: RegionKv, keys: readonly Key[]): Promise<void> {
     const { region } = checked;
     const regionId: RegionId = region.regionId;
     try {

@@ -16,7 +16,7 @@
 
 import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
-import { ASK_STALE_AGAIN_MS } from './limits.ts';
+import { STALE_CHECK_RETRY_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
 import { type RegionMessage, signalOf } from './transport.ts';
 
@@ -52,7 +52,7 @@ export interface StaleReplicasHost<P extends StaleSuspect> {
   remove(peer: P, mergedInto: Region): void;
 }
 
-interface Rumour {
+interface ReportedMembers {
   readonly confVer: number;
   readonly members: readonly PeerDescriptor[];
 }
@@ -62,9 +62,9 @@ export class StaleReplicas<P extends StaleSuspect> {
   /** For each merged local replica, its target region right after the merge. */
   readonly #mergedInto = new Map<RegionId, Region>();
   /** For each merge target, the peer id up to which its local replicas are gone or never existed. */
-  readonly #goneUpTo = new Map<RegionId, PeerId>();
-  readonly #askedAtMs = new WeakMap<P, number>();
-  readonly #rumours = new WeakMap<P, Rumour>();
+  readonly #maxRemovedPeerId = new Map<RegionId, PeerId>();
+  readonly #probedAtMs = new WeakMap<P, number>();
+  readonly #reportedMembers = new WeakMap<P, ReportedMembers>();
 
   constructor(host: StaleReplicasHost<P>) {
     this.#host = host;
@@ -74,9 +74,9 @@ export class StaleReplicas<P extends StaleSuspect> {
   ask(peer: P): void {
     if (peer.isLeader && !peer.isMerging) return;
     const nowMs = this.#host.monotonicMs();
-    if (nowMs - (this.#askedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) < ASK_STALE_AGAIN_MS) return;
-    this.#askedAtMs.set(peer, nowMs);
-    this.#askAll(peer);
+    if (nowMs - (this.#probedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) < STALE_CHECK_RETRY_MS) return;
+    this.#probedAtMs.set(peer, nowMs);
+    this.#probeAll(peer);
   }
 
   /** Starts stale peer checks for older local replicas that overlap the range of a region with this epoch. */
@@ -86,19 +86,19 @@ export class StaleReplicas<P extends StaleSuspect> {
     }
   }
 
-  #askAll(peer: P): void {
+  #probeAll(peer: P): void {
     const others = new Map<PeerId, PeerDescriptor>();
-    const members = this.#rumours.get(peer)?.members ?? [];
+    const members = this.#reportedMembers.get(peer)?.members ?? [];
     for (const one of [...peer.region.peers, ...peer.published.cache.all, ...members]) others.set(one.peerId, one);
     others.delete(peer.peerId);
     const questions = [...others.values()].map((to) => signalOf(peer.region, peer.peer, to, 'check-stale-peer'));
     const target = this.#mergedInto.get(peer.regionId);
-    if (target !== undefined) questions.push(...this.#questionsFor(target));
+    if (target !== undefined) questions.push(...this.#probesFor(target));
     if (questions.length > 0) this.#host.send(questions);
   }
 
   /** Builds stale peer checks on behalf of a merge target's local replica, while that does not exist. */
-  #questionsFor(target: Region): readonly RegionMessage[] {
+  #probesFor(target: Region): readonly RegionMessage[] {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
     if (own === undefined || this.#host.resident(target.regionId) !== undefined) return [];
     return target.peers.filter((one) => one !== own).map((to) => signalOf(target, own, to, 'check-stale-peer'));
@@ -109,16 +109,16 @@ export class StaleReplicas<P extends StaleSuspect> {
     if (this.#mergedInto.size === 0) return;
     const isAwaited = [...this.#mergedInto.values()].some((target) => target.regionId === regionId);
     const peerId = (signal === 'tombstone' ? to.peerId : to.peerId - 1) as PeerId;
-    if (!isAwaited || peerId <= (this.#goneUpTo.get(regionId) ?? 0)) return;
-    this.#goneUpTo.set(regionId, peerId);
+    if (!isAwaited || peerId <= (this.#maxRemovedPeerId.get(regionId) ?? 0)) return;
+    this.#maxRemovedPeerId.set(regionId, peerId);
     this.settle();
   }
 
   /** Records a newer membership than the replica knows, and asks those members. */
   noteMembers(peer: P, { epoch, members = [] }: RegionMessage): void {
-    if (epoch.confVer <= (this.#rumours.get(peer)?.confVer ?? peer.epoch.confVer)) return;
-    this.#rumours.set(peer, { confVer: epoch.confVer, members });
-    this.#askAll(peer);
+    if (epoch.confVer <= (this.#reportedMembers.get(peer)?.confVer ?? peer.epoch.confVer)) return;
+    this.#reportedMembers.set(peer, { confVer: epoch.confVer, members });
+    this.#probeAll(peer);
   }
 
   /**
@@ -145,7 +145,7 @@ export class StaleReplicas<P extends StaleSuspect> {
       const peer = this.#host.resident(regionId);
       if (peer !== undefined && !(peer.isReplayed && this.#isPast(mergedInto))) continue;
       this.#mergedInto.delete(regionId);
-      if (this.#mergedInto.size === 0) this.#goneUpTo.clear();
+      if (this.#mergedInto.size === 0) this.#maxRemovedPeerId.clear();
       if (peer !== undefined) this.#host.remove(peer, mergedInto);
     }
   }
@@ -177,7 +177,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     if (resident !== undefined && resident.peerId >= own.peerId) {
       return resident.peerId > own.peerId || (resident.isInitialised && resident.epoch.version >= target.epoch.version);
     }
-    if ((this.#goneUpTo.get(target.regionId) ?? 0) >= own.peerId) return true;
+    if ((this.#maxRemovedPeerId.get(target.regionId) ?? 0) >= own.peerId) return true;
     const tombstone = this.#host.tombstone(target.regionId);
     return tombstone !== undefined && tombstone.peerId >= own.peerId;
   }

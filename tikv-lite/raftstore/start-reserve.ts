@@ -7,14 +7,14 @@ import { DiskError, type Env } from '../../base/index.ts';
 
 const NAME = 'RESERVE';
 /** After a start has used the reserve, it reserves as much as still fits. */
-const MOST_BYTES = 512 << 10;
-const LEAST_BYTES = 16 << 10;
+const MAX_BYTES = 512 << 10;
+const MIN_BYTES = 16 << 10;
 
 /** Creates the largest reserve that fits. Its bytes are random, because some file systems compress. */
 export async function keepReserve({ disk, random }: Pick<Env, 'disk' | 'random'>, directory: string): Promise<void> {
   const path = `${directory}/${NAME}`;
   const keptBytes = (await disk.readFile(path))?.length ?? 0;
-  for (let bytes = MOST_BYTES; bytes > keptBytes && bytes >= LEAST_BYTES; bytes /= 2) {
+  for (let bytes = MAX_BYTES; bytes > keptBytes && bytes >= MIN_BYTES; bytes /= 2) {
     try {
       return await disk.replaceFile(path, random.bytes(bytes));
     } catch (error) {

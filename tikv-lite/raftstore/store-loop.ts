@@ -119,7 +119,7 @@ export class StoreLoop<P extends LoopPeer> {
       clock: host.env.clock,
       timers: host.env.timers,
       waiting: () => [...this.#awake].reduce((sum, { proposals }) => sum + proposals.waitingCount, 0),
-      opened: () => this.guard(() => this.#turn()),
+      opened: () => this.guard(() => this.#runIteration()),
     });
     this.#space = new DiskSpace({
       env: host.env,
@@ -257,7 +257,7 @@ export class StoreLoop<P extends LoopPeer> {
 
   readonly #scheduled = (): void => {
     this.#isScheduled = false;
-    this.guard(() => this.#turn());
+    this.guard(() => this.#runIteration());
   };
 
   /** Runs a step, and stops the store if it throws. */
@@ -270,7 +270,7 @@ export class StoreLoop<P extends LoopPeer> {
     }
   }
 
-  #turn(): void {
+  #runIteration(): void {
     let rounds = 0;
     this.#host.sender().prepare();
     const admitsProposals = this.#host.transport === noTransport || (this.#canProceed() && this.#gate.admits());
@@ -343,12 +343,12 @@ export class StoreLoop<P extends LoopPeer> {
     if (full !== undefined) peer.proposals.refuseWaiting('disk-full', full);
     else if (peer.proposals.areWaiting && this.#unwrittenBytes === 0 && this.#host.log.hasSpare) {
       if (this.#host.log.enlargeSpare(writeLength(peer.proposals.nextBytes))) {
-        this.#waitForRoom();
+        this.#waitForLogSpace();
         return;
       }
       peer.proposals.refuseWaiting('raft-entry-too-large', `the log has room for ${this.#host.log.roomBytes} bytes`, 1);
       this.schedule();
-    } else if (peer.proposals.areWaiting) this.#waitForRoom();
+    } else if (peer.proposals.areWaiting) this.#waitForLogSpace();
   }
 
   #applyBlocked(batch: ApplyBatch): void {
@@ -517,7 +517,7 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Admission waits for the spare log segment that is being prepared. */
-  #waitForRoom(): void {
+  #waitForLogSpace(): void {
     this.#host.log.prepareSpare();
     this.#host.log.settled().then(() => this.schedule(), reportIfBug);
   }

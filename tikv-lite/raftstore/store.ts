@@ -222,7 +222,7 @@ export class Store implements PeerHost<Peer> {
       regionsIn: (range) => this.regionsIn(range),
       makeCheckpoint: () => this.checkpointer.run(),
       pause: (ms) => this.pause(ms),
-      isOver: () => this.#isOver(),
+      isOver: () => this.#isStopped(),
     });
   }
 
@@ -275,7 +275,7 @@ export class Store implements PeerHost<Peer> {
       installed: (peer) => this.changes.installed(peer),
       wake: (peer) => this.wake(peer),
       pause: (ms) => this.pause(ms),
-      isOver: () => this.#isOver(),
+      isOver: () => this.#isStopped(),
     });
   }
 
@@ -291,7 +291,7 @@ export class Store implements PeerHost<Peer> {
       wake: (peer) => this.wake(peer),
       monotonicMs: () => this.monotonicMs(),
       pause: (ms) => this.pause(ms),
-      isOver: () => this.#isOver(),
+      isOver: () => this.#isStopped(),
     });
   }
 
@@ -304,7 +304,7 @@ export class Store implements PeerHost<Peer> {
       isSupported: () => this.features.has('consistency-check'),
       peer: (regionId) => this.#peers.get(regionId),
       send: (messages) => transport.send(messages),
-      isOver: () => this.#isOver(),
+      isOver: () => this.#isStopped(),
     });
   }
 
@@ -332,7 +332,7 @@ export class Store implements PeerHost<Peer> {
   }
 
   /** Returns whether the store is closed or has failed. */
-  #isOver(): boolean {
+  #isStopped(): boolean {
     return this.#isClosed || this.#loop.failure !== undefined;
   }
 
@@ -353,7 +353,7 @@ export class Store implements PeerHost<Peer> {
   /** Judges the health of the store, and hands over its leaders if it is unfit. Call it once a second. */
   checkHealth(observation: HealthObservation): void {
     this.health.update(observation);
-    if (this.#isOver()) return;
+    if (this.#isStopped()) return;
     this.#loop.checkSpace();
     if (observation.judgesDisk && this.health.needsProbe) this.#probeDisk();
     if (this.health.leaderTrouble === undefined) return;
@@ -375,7 +375,7 @@ export class Store implements PeerHost<Peer> {
 
   /** Messages from other stores. */
   receive(messages: readonly RegionMessage[]): void {
-    if (this.#isOver()) return;
+    if (this.#isStopped()) return;
     const responses: RegionMessage[] = [];
     for (const message of messages) this.#loop.guard(() => this.#inbox.receive(message, responses));
     if (responses.length > 0) this.#parts.transport.send(responses);

@@ -48,9 +48,9 @@ export interface RecoveringStore<P extends RecoveredPeer> {
 }
 
 /** The timeout for elections and membership changes. PD repeats orders that take longer. */
-const PATIENCE_MS = 10_000;
-const LOOK_MS = 20;
-const AGAIN_MS = 200;
+const TIMEOUT_MS = 10_000;
+const POLL_MS = 20;
+const RETRY_MS = 200;
 
 export class StoreRecovery<P extends RecoveredPeer> {
   readonly #store: RecoveringStore<P>;
@@ -60,9 +60,9 @@ export class StoreRecovery<P extends RecoveredPeer> {
   }
 
   async carryOut(orders: RecoveryOrders): Promise<Inventory> {
-    const untilMs = this.#store.monotonicMs() + PATIENCE_MS;
+    const untilMs = this.#store.monotonicMs() + TIMEOUT_MS;
     const lost = new Set(orders.lost);
-    const leading = this.#each(orders.lead, (peer) => this.#lead(peer, lost, untilMs));
+    const leading = this.#each(orders.lead, (peer) => this.#forceLeader(peer, lost, untilMs));
     const shrinking = this.#each(orders.shrink, (peer) => peer.forceLeader.removeLost());
     await Promise.all([...leading, ...shrinking]);
     await Promise.all(this.#each(orders.remove, async (peer) => this.#store.remove(peer)));
@@ -84,7 +84,7 @@ export class StoreRecovery<P extends RecoveredPeer> {
     });
   }
 
-  async #lead(peer: P, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
+  async #forceLeader(peer: P, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
     this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'unsafe recovery: forcing a leader');
     peer.stir();
     peer.forceLeader.leadWithout(lost);
@@ -93,7 +93,7 @@ export class StoreRecovery<P extends RecoveredPeer> {
   }
 
   async #until(isDone: () => boolean, untilMs: number): Promise<boolean> {
-    while (!isDone() && !this.#store.isOver() && this.#store.monotonicMs() < untilMs) await this.#store.pause(LOOK_MS);
+    while (!isDone() && !this.#store.isOver() && this.#store.monotonicMs() < untilMs) await this.#store.pause(POLL_MS);
     return isDone();
   }
 
@@ -116,7 +116,7 @@ export class StoreRecovery<P extends RecoveredPeer> {
           this.#store.remove(peer);
           return;
         }
-        await this.#store.pause(AGAIN_MS);
+        await this.#store.pause(RETRY_MS);
       }
     }
     await this.#until(() => peer.isInitialised && !peer.isInstalling, untilMs);

@@ -6,7 +6,7 @@
 
 import { type Timers, within, yieldNow } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from './limits.ts';
+import { MAX_BULK_PENDING_BYTES, STALL_MS } from './limits.ts';
 
 export class WriteBackpressure {
   readonly #engine: Pick<KvEngine, 'pendingBytes'>;
@@ -19,7 +19,7 @@ export class WriteBackpressure {
   #freed: (() => void) | undefined;
 
   constructor(engine: Pick<KvEngine, 'pendingBytes'>, timers: Timers, bufferBytes: number) {
-    this.#maxBytes = Math.min(MAX_ENGINE_PENDING_BYTES_FOR_MANY, bufferBytes);
+    this.#maxBytes = Math.min(MAX_BULK_PENDING_BYTES, bufferBytes);
     this.#engine = engine;
     this.#timers = timers;
   }

@@ -23,7 +23,7 @@ export type CommandTable = {
   ) => Promise<Extract<NonNullable<Response['cmd']>, { $case: Case }>['value']>;
 };
 
-const NOTHING: Response = { cmd: undefined };
+const EMPTY_RESPONSE: Response = { cmd: undefined };
 
 export interface BatchOptions {
   /** Tracks which transactions use the connection. */
@@ -72,7 +72,7 @@ class BatchConnection {
     });
     stream.onDrain(() => {
       this.#isBlocked = false;
-      this.#readOnlyWithRoom();
+      this.#applyBackpressure();
     });
   }
 
@@ -90,10 +90,10 @@ class BatchConnection {
       this.#inFlight++;
       if (cmd !== undefined) this.#noteOwner(cmd);
       const command = cmd === undefined ? undefined : this.#commands[cmd.$case];
-      if (cmd === undefined || command === undefined) this.#answer(id, NOTHING);
+      if (cmd === undefined || command === undefined) this.#answer(id, EMPTY_RESPONSE);
       else void this.#run(id, cmd, command as (value: unknown) => Promise<unknown>);
     }
-    this.#readOnlyWithRoom();
+    this.#applyBackpressure();
   }
 
   #noteOwner({ $case, value }: Command): void {
@@ -138,11 +138,11 @@ class BatchConnection {
       });
       at = end;
     }
-    this.#readOnlyWithRoom();
+    this.#applyBackpressure();
     this.#endWhenDone();
   }
 
-  #readOnlyWithRoom(): void {
+  #applyBackpressure(): void {
     const isFull = this.#isBlocked || this.#inFlight >= MAX_COMMANDS_IN_FLIGHT;
     if (isFull === this.#isPaused) return;
     this.#isPaused = isFull;

@@ -26,7 +26,7 @@ import {
   CONNECT_TIMEOUT_MS,
   FIRST_PAUSE_MS,
   FORWARD_AFTER_MS,
-  GOODBYE_MS,
+  GRACEFUL_CLOSE_MS,
   MAX_CALLS_IN_FLIGHT,
   MAX_COMMANDS_IN_FLIGHT,
   MAX_FRAME_CALLS,
@@ -85,9 +85,9 @@ export class CallLink {
   #isBlocked = false;
   #nextCheck: TimerHandle | undefined;
   /** The timeout of the current state. */
-  #patience: TimerHandle | undefined;
+  #stateTimer: TimerHandle | undefined;
   /** The number of consecutive checks with calls outstanding and nothing received. */
-  #quietChecks = 0;
+  #silentChecks = 0;
   #transferUntilMs = 0;
   #lastFailure = '';
   /** The number of calls that timed out since the last response. */
@@ -107,7 +107,7 @@ export class CallLink {
     if (chooseProxy !== undefined) this.#state = 'doubtful';
     this.#storeId = storeId;
     this.#options = options;
-    this.#address = new StoreAddress(options, storeId, () => this.#broke(this.#stream, 'the store has moved'));
+    this.#address = new StoreAddress(options, storeId, () => this.#onStreamError(this.#stream, 'the store has moved'));
   }
 
   send(request: WireRequest, timeoutMs: number, call: PendingCall): void {
@@ -172,7 +172,7 @@ export class CallLink {
     this.#state = 'closed';
     this.#nextCheck?.cancel();
     this.#nextCheck = undefined;
-    this.#patience?.cancel();
+    this.#stateTimer?.cancel();
   }
 
   #unreachable(message: string, mayHaveRun: boolean): StoreUnreachableError {
@@ -197,7 +197,7 @@ export class CallLink {
       this.#open(channel, address);
     } catch (error) {
       channel?.close();
-      if (!this.#isClosed()) this.#broke(undefined, messageOf(error));
+      if (!this.#isClosed()) this.#onStreamError(undefined, messageOf(error));
     }
   }
 
@@ -207,16 +207,16 @@ export class CallLink {
         ? channel.directCall(tikvpb.TikvDefinition, 'batchCommands', this.#options.timers)
         : channel.client(tikvpb.TikvDefinition).batchCommands({ [FORWARDED_HOST_HEADER]: address });
     stream.onMessage((batch) => {
-      if (stream === this.#stream) this.#take(batch);
+      if (stream === this.#stream) this.#handleResponses(batch);
     });
-    stream.onClose((error) => this.#broke(stream, error?.message ?? 'the store ended the connection'));
+    stream.onClose((error) => this.#onStreamError(stream, error?.message ?? 'the store ended the connection'));
     stream.onDrain(() => {
       this.#isBlocked = false;
       this.#flush();
     });
     this.#stream = stream;
-    this.#quietChecks = 0;
-    if (this.#state === 'probing') this.#askForLife(stream);
+    this.#silentChecks = 0;
+    if (this.#state === 'probing') this.#sendProbe(stream);
     else {
       this.#state = 'connected';
       stream.send(this.#ping());
@@ -225,15 +225,15 @@ export class CallLink {
   }
 
   /** Pings the store, because the OS accepts connections even for a stopped process. */
-  #askForLife(stream: Stream): void {
+  #sendProbe(stream: Stream): void {
     stream.send(this.#ping());
     if (this.#chooseProxy !== undefined) {
       const cmd = { $case: 'getHealthFeedback', value: {} } as const;
       stream.send({ requests: [{ cmd }], requestIds: [this.#nextId++], clientSendTimeNs: 0n });
     }
-    this.#patience?.cancel();
-    this.#patience = this.#options.timers.after(PROBE_TIMEOUT_MS, () => {
-      if (this.#state === 'probing') this.#broke(stream, 'it does not respond to pings');
+    this.#stateTimer?.cancel();
+    this.#stateTimer = this.#options.timers.after(PROBE_TIMEOUT_MS, () => {
+      if (this.#state === 'probing') this.#onStreamError(stream, 'it does not respond to pings');
     });
   }
 
@@ -241,12 +241,12 @@ export class CallLink {
     return this.#state === 'closed';
   }
 
-  #take({ responses, requestIds, nextTransferMs }: tikvpb.BatchCommandsResponse): void {
-    this.#quietChecks = 0;
+  #handleResponses({ responses, requestIds, nextTransferMs }: tikvpb.BatchCommandsResponse): void {
+    this.#silentChecks = 0;
     if (nextTransferMs !== undefined) this.#allowTransfer(nextTransferMs);
-    if (this.#state === 'probing' && this.#isOwnStore(responses)) {
+    if (this.#state === 'probing' && this.#isExpectedStore(responses)) {
       this.#cutOffAtMs = undefined;
-      this.#patience?.cancel();
+      this.#stateTimer?.cancel();
       this.#state = this.#pauses > 0 ? 'trial' : 'connected';
     }
     for (const [at, { cmd }] of responses.entries()) {
@@ -263,12 +263,12 @@ export class CallLink {
   }
 
   /** Returns whether the responses to a probe prove that the link's store has received it. */
-  #isOwnStore(responses: tikvpb.BatchCommandsResponse['responses']): boolean {
+  #isExpectedStore(responses: tikvpb.BatchCommandsResponse['responses']): boolean {
     if (this.#chooseProxy === undefined) return true;
     for (const { cmd } of responses) {
       if (cmd?.$case !== 'getHealthFeedback') continue;
       if (cmd.value.healthFeedback?.storeId === BigInt(this.#storeId)) return true;
-      this.#broke(this.#stream, 'the other store does not forward calls');
+      this.#onStreamError(this.#stream, 'the other store does not forward calls');
     }
     return false;
   }
@@ -328,13 +328,13 @@ export class CallLink {
     const stream = this.#stream;
     // A store with this many commands in flight may have paused the stream.
     if (stream === undefined || this.#sent.size === 0 || this.#sent.size >= MAX_COMMANDS_IN_FLIGHT) {
-      this.#quietChecks = 0;
+      this.#silentChecks = 0;
       return;
     }
-    this.#quietChecks++;
-    if (this.#quietChecks === QUIET_CHECKS_BEFORE_PING) stream.send(this.#ping());
+    this.#silentChecks++;
+    if (this.#silentChecks === QUIET_CHECKS_BEFORE_PING) stream.send(this.#ping());
     const limit = this.#address.isTikv ? QUIET_CHECKS_BEFORE_GIVING_UP_ON_TIKV : QUIET_CHECKS_BEFORE_GIVING_UP;
-    if (this.#quietChecks >= limit) this.#broke(stream, 'it does not respond to pings');
+    if (this.#silentChecks >= limit) this.#onStreamError(stream, 'it does not respond to pings');
   }
 
   #ping(isLast = false): tikvpb.BatchCommandsRequest {
@@ -356,14 +356,14 @@ export class CallLink {
     }
     if (this.#overdue >= MAX_OVERDUE_CALLS || (this.#state === 'trial' && this.#overdue > 0)) {
       this.#pauses++;
-      this.#broke(this.#stream, `${this.#overdue} calls in a row got no answer in time`);
+      this.#onStreamError(this.#stream, `${this.#overdue} calls in a row got no answer in time`);
     }
     const late = this.#queue.filter(({ deadlineMs }) => deadlineMs <= nowMs);
     if (late.length > 0) this.#queue = this.#queue.filter(({ deadlineMs }) => deadlineMs > nowMs);
     for (const { call } of late) call.failed(this.#unreachable('not sent in time', false));
   }
 
-  #broke(stream: Stream | undefined, reason: string): void {
+  #onStreamError(stream: Stream | undefined, reason: string): void {
     if (this.#isClosed() || stream !== this.#stream) return;
     this.#options.logger?.debug({ store: this.#storeId, reason }, 'connection to a store broke');
     this.#hasBroken = true;
@@ -373,8 +373,8 @@ export class CallLink {
     this.#cutOffAtMs ??= this.#options.clock.monotonicMs();
     const reconnectMs = this.#chooseProxy === undefined ? CALL_RECONNECT_MS : FORWARD_AFTER_MS;
     const pauseMs = this.#pauses === 0 ? reconnectMs : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** this.#pauses);
-    this.#patience?.cancel();
-    this.#patience = this.#options.timers.after(pauseMs, () => {
+    this.#stateTimer?.cancel();
+    this.#stateTimer = this.#options.timers.after(pauseMs, () => {
       if (this.#state === 'waiting') this.#state = 'doubtful';
     });
   }
@@ -383,7 +383,7 @@ export class CallLink {
   #giveUp(stream: Stream | undefined, channel: GrpcChannel | undefined): void {
     stream?.send(this.#ping(true));
     stream?.end();
-    this.#options.timers.after(GOODBYE_MS, () => {
+    this.#options.timers.after(GRACEFUL_CLOSE_MS, () => {
       stream?.cancel();
       channel?.close();
     });

@@ -25,25 +25,25 @@ export function addChangeDataService(server: GrpcServer, options: ChangeDataServ
   const serve = (stream: Stream): void => {
     // The conversation refuses a foreign request in the way that subscribers expect. This only logs it.
     stream.onMessage(({ header }) => server.guard?.checkClusterId(header?.clusterId ?? 0n, stream.peer));
-    new Conversation(stream, options);
+    new FeedConnection(stream, options);
   };
   server.add(cdcpb.ChangeDataDefinition, { eventFeed: serve, eventFeedV2: serve });
 }
 
-class Conversation implements FeedSubscriber {
+class FeedConnection implements FeedSubscriber {
   readonly #stream: Stream;
   readonly #clusterId: bigint;
   readonly #feed: FeedStream;
   readonly #names = new Map<number, WireRegistration>();
   readonly #requests = new Map<string, number>();
-  #newest = 0;
+  #lastRequestId = 0;
   #drained: (() => void) | undefined;
 
   constructor(stream: Stream, { feeds, clusterId }: ChangeDataServiceOptions) {
     this.#stream = stream;
     this.#clusterId = clusterId;
     this.#feed = feeds.connect(this);
-    stream.onMessage((request) => this.#asked(request));
+    stream.onMessage((request) => this.#handleRequest(request));
     stream.onDrain(() => this.#drained?.());
     stream.onEnd(() => stream.end());
     stream.onClose(() => {
@@ -67,7 +67,7 @@ class Conversation implements FeedSubscriber {
     this.#stream.end();
   }
 
-  #asked(request: cdcpb.ChangeDataRequest): void {
+  #handleRequest(request: cdcpb.ChangeDataRequest): void {
     const { regionId, requestId, header } = request;
     const name = `${requestId} ${regionId}`;
     switch (request.request?.$case) {
@@ -101,7 +101,7 @@ class Conversation implements FeedSubscriber {
 
   #register(request: cdcpb.ChangeDataRequest, name: string): void {
     const { regionId, startKey, endKey, regionEpoch, checkpointTs, extraOp, withoutIndexes, aheadOfCommit } = request;
-    const requestId = ++this.#newest;
+    const requestId = ++this.#lastRequestId;
     const region = Number(regionId) as RegionId;
     const withOldValues = extraOp === kvrpcpb.ExtraOp.ReadOldValue;
     this.#names.set(requestId, { wireId: request.requestId, regionId: region, withOldValues });

@@ -21,7 +21,7 @@ export type CommandWrapper = <Request, Response>(
 ) => (request: Request) => Promise<Response>;
 
 /** Errors other than region errors are bugs. They are logged, and the client retries. */
-export function answerer(logger: Logger | undefined): CommandWrapper {
+export function commandWrapper(logger: Logger | undefined): CommandWrapper {
   return (type, run) => {
     const create = type.create as (base: { regionError: errorpb.Error }) => Awaited<ReturnType<typeof run>>;
     return async (request) => {

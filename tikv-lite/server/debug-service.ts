@@ -20,7 +20,7 @@ export interface DebugServiceOptions {
 }
 
 /** The timeout for PD's response, long enough for a PD leader election. */
-const PATIENCE_MS = 4000;
+const TIMEOUT_MS = 4000;
 
 export function addDebugService(server: GrpcServer, { node, pd, address, timers }: DebugServiceOptions): void {
   const { store, host } = node;
@@ -41,7 +41,7 @@ export function addDebugService(server: GrpcServer, { node, pd, address, timers 
         maxId: BigInt(ids.reduce((most, id) => Math.max(most, id), store.storeId as number)),
         gcSafePoint: node.gcSafePoint,
         address,
-        hasDriver: (await within(timers, PATIENCE_MS, answered)) === true,
+        hasDriver: (await within(timers, TIMEOUT_MS, answered)) === true,
       };
     },
   });

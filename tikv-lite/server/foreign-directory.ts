@@ -5,7 +5,7 @@ import { StoreError } from '../raftstore/store-error.ts';
 import { namesIn } from './replacement.ts';
 
 /** A file that each of them has. */
-const MARKS: ReadonlyMap<string, string> = new Map([
+const MARKER_FILES: ReadonlyMap<string, string> = new Map([
   ['ibdata1', 'MySQL'],
   ['PG_VERSION', 'PostgreSQL'],
   ['WiredTiger', 'MongoDB'],
@@ -15,7 +15,7 @@ const MARKS: ReadonlyMap<string, string> = new Map([
 export async function refuseForeignDirectory(disk: Disk, directory: string): Promise<void> {
   const names = await namesIn(disk, directory);
   if (names.includes('STORE')) return;
-  const owner = names.map((name) => MARKS.get(name)).find((name) => name !== undefined);
+  const owner = names.map((name) => MARKER_FILES.get(name)).find((name) => name !== undefined);
   if (owner === undefined) return;
   throw new StoreError('mismatch', `${directory} holds the data of ${owner}: choose a directory that is new or empty`);
 }

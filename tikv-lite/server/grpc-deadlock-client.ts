@@ -19,20 +19,20 @@ import type { LockWait } from '../txn/lock-waits.ts';
 import { waitChainToProto, waitForEntry } from './convert/key-error.ts';
 import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
 
-interface Question {
+interface PendingRequest {
   resolve(waitChain: readonly Ts[] | undefined): void;
   reject(error: Error): void;
 }
 
-interface Conversation {
+interface DetectorStream {
   readonly channel: GrpcChannel;
   readonly stream: MessageStream<deadlock.DeadlockResponse, deadlock.DeadlockRequest>;
-  readonly questions: Question[];
+  readonly questions: PendingRequest[];
 }
 
 export class GrpcDeadlockClient implements DeadlockClient {
   readonly #options: StoreConnections;
-  readonly #conversations = new Map<StoreId, Promise<Conversation>>();
+  readonly #streams = new Map<StoreId, Promise<DetectorStream>>();
   #isClosed = false;
 
   constructor(options: StoreConnections) {
@@ -41,7 +41,7 @@ export class GrpcDeadlockClient implements DeadlockClient {
 
   async ask(storeId: StoreId, request: DeadlockRequest): Promise<readonly Ts[] | undefined> {
     if (this.#isClosed) throw new Error('the client is closed');
-    const { stream, questions } = await this.#conversation(storeId);
+    const { stream, questions } = await this.#streamTo(storeId);
     stream.send(requestToProto(request));
     if (request.kind === 'done') return undefined;
     return new Promise((resolve, reject) => questions.push({ resolve, reject }));
@@ -49,32 +49,32 @@ export class GrpcDeadlockClient implements DeadlockClient {
 
   close(): void {
     this.#isClosed = true;
-    for (const conversation of this.#conversations.values()) {
+    for (const conversation of this.#streams.values()) {
       conversation.then(({ channel }) => channel.close(), reportIfBug);
     }
-    this.#conversations.clear();
+    this.#streams.clear();
   }
 
-  #conversation(storeId: StoreId): Promise<Conversation> {
-    let conversation = this.#conversations.get(storeId);
+  #streamTo(storeId: StoreId): Promise<DetectorStream> {
+    let conversation = this.#streams.get(storeId);
     if (conversation === undefined) {
       conversation = this.#open(storeId);
-      this.#conversations.set(storeId, conversation);
-      conversation.catch(recoverWith(() => this.#conversations.delete(storeId)));
+      this.#streams.set(storeId, conversation);
+      conversation.catch(recoverWith(() => this.#streams.delete(storeId)));
     }
     return conversation;
   }
 
-  async #open(storeId: StoreId): Promise<Conversation> {
+  async #open(storeId: StoreId): Promise<DetectorStream> {
     const address = await addressOfStore(this.#options, storeId);
     const channel = channelToStore(this.#options, { address, storeId });
     const stream = channel.client(deadlock.DeadlockDefinition).detect();
-    const questions: Question[] = [];
+    const questions: PendingRequest[] = [];
     stream.onMessage(({ waitChain }) => {
       questions.shift()?.resolve(waitChain.length === 0 ? undefined : waitChain.map(({ txn }) => txn as Ts));
     });
     stream.onClose((error) => {
-      this.#conversations.delete(storeId);
+      this.#streams.delete(storeId);
       channel.close();
       const reason = error ?? new RpcError('unavailable', 'the deadlock detector closed the stream');
       for (const { reject } of questions.splice(0)) reject(reason);

@@ -53,7 +53,7 @@ export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
 
 type Stream = MessageStream<cdcpb.ChangeDataEvent, cdcpb.ChangeDataRequest>;
 
-interface Asked {
+interface SentRegistration {
   readonly request: FeedRegistration;
   readonly wireId: bigint;
 }
@@ -67,7 +67,7 @@ class GrpcFeedStream implements FeedStream {
   readonly #header: cdcpb.Header;
   readonly #subscriber: FeedSubscriber;
   /** By request id and region on the wire. */
-  readonly #asked = new Map<string, Asked>();
+  readonly #registrations = new Map<string, SentRegistration>();
   /** On TiKV, the last request id of each region. Rows of a scan may follow its error, so an id is not used again. */
   readonly #lastWireIds = new Map<RegionId, bigint>();
   readonly #options: GrpcFeedOptions;
@@ -88,14 +88,14 @@ class GrpcFeedStream implements FeedStream {
     this.#subscriber = subscriber;
     const round = (): void => this.#notify([], { hurry: false });
     this.#pings = new PeriodicTask({ timers: options.timers, intervalMs: PING_MS, round });
-    this.#open(options, storeId).catch((error: unknown) => this.#lose(error));
+    this.#open(options, storeId).catch((error: unknown) => this.#onStreamError(error));
   }
 
   register(request: FeedRegistration): void {
     const { regionId, epochVersion, range, after, withoutIndexes, aheadOfCommit } = request;
     let wireId = (this.#lastWireIds.get(regionId) ?? 0n) + 1n;
-    while (this.#asked.has(nameOf(wireId, regionId))) wireId++;
-    this.#asked.set(nameOf(wireId, regionId), { request, wireId });
+    while (this.#registrations.has(nameOf(wireId, regionId))) wireId++;
+    this.#registrations.set(nameOf(wireId, regionId), { request, wireId });
     if (this.#options.storage.isTikv) this.#lastWireIds.set(regionId, wireId);
     this.#send({
       regionId: BigInt(regionId),
@@ -110,9 +110,9 @@ class GrpcFeedStream implements FeedStream {
   }
 
   deregister(requestId: number): void {
-    for (const [name, { request, wireId }] of this.#asked) {
+    for (const [name, { request, wireId }] of this.#registrations) {
       if (request.requestId !== requestId) continue;
-      this.#asked.delete(name);
+      this.#registrations.delete(name);
       const regionId = BigInt(request.regionId);
       const deregister = { $case: 'deregister', value: {} } as const;
       this.#send({ regionId, requestId: wireId, request: deregister });
@@ -161,11 +161,11 @@ class GrpcFeedStream implements FeedStream {
     if (!this.#options.storage.isTikv) this.#pings.start();
     this.#stream = stream;
     stream.onMessage((message) => this.#receive(stream, message));
-    stream.onClose((error) => this.#lose(error ?? new Error('the store ended the stream')));
+    stream.onClose((error) => this.#onStreamError(error ?? new Error('the store ended the stream')));
     for (const request of this.#unsent.splice(0)) stream.send(request);
   }
 
-  #lose(error: unknown): void {
+  #onStreamError(error: unknown): void {
     if (this.#isClosed) return;
     this.close();
     if (error instanceof RpcError && error.code === 'unimplemented')
@@ -184,10 +184,10 @@ class GrpcFeedStream implements FeedStream {
       stream.pause();
       taken.then(
         () => stream.resume(),
-        (error: unknown) => this.#lose(error),
+        (error: unknown) => this.#onStreamError(error),
       );
     } catch (error) {
-      this.#lose(error);
+      this.#onStreamError(error);
     }
   }
 
@@ -195,12 +195,12 @@ class GrpcFeedStream implements FeedStream {
     const converted: FeedEvent[] = [];
     for (const { regionId, requestId, event } of events) {
       const name = nameOf(requestId, regionId);
-      const asked = this.#asked.get(name);
+      const asked = this.#registrations.get(name);
       if (asked === undefined || event === undefined) continue;
       const { request } = asked;
       const own = { requestId: request.requestId };
       if (event.$case === 'error') {
-        this.#asked.delete(name);
+        this.#registrations.delete(name);
         converted.push({ kind: 'failed', ...own, error: errorFromProto(event.value, request.regionId) });
       } else if (event.$case === 'longTxn') {
         converted.push({ kind: 'held-up', ...own, transaction: transactionFromProto(event.value) });
@@ -221,7 +221,7 @@ class GrpcFeedStream implements FeedStream {
   #resolved({ regions, ts, requestId }: cdcpb.ResolvedTs): FeedEvent {
     const requestIds: number[] = [];
     for (const regionId of regions) {
-      const asked = this.#asked.get(nameOf(requestId, regionId));
+      const asked = this.#registrations.get(nameOf(requestId, regionId));
       if (asked !== undefined) requestIds.push(asked.request.requestId);
     }
     return { kind: 'resolved', requestIds, ts: ts as Ts };

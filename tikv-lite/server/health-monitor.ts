@@ -15,27 +15,31 @@ const INTERVAL_MS = 1000;
 
 export class HealthMonitor {
   readonly #options: HealthMonitorOptions;
-  readonly #rounds: PeriodicTask;
+  readonly #periodicTask: PeriodicTask;
   #isAskingForTs = false;
   /** Whether PD has returned a timestamp since the last round. */
   #hasPd = true;
   #isAskingForSettings = false;
-  #judgesDisk = true;
+  #detectsSlowDisk = true;
 
   constructor(options: HealthMonitorOptions) {
     this.#options = options;
-    this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: INTERVAL_MS, round: () => this.#round() });
-    this.#rounds.start();
+    this.#periodicTask = new PeriodicTask({
+      timers: options.timers,
+      intervalMs: INTERVAL_MS,
+      round: () => this.#round(),
+    });
+    this.#periodicTask.start();
   }
 
   close(): void {
-    this.#rounds.close();
+    this.#periodicTask.close();
   }
 
   #round(): void {
     const { store } = this.#options;
-    if (store.health.needsProbe || !this.#judgesDisk) void this.#askForSettings();
-    store.checkHealth({ hasPd: this.#hasPd, judgesDisk: this.#judgesDisk });
+    if (store.health.needsProbe || !this.#detectsSlowDisk) void this.#askForSettings();
+    store.checkHealth({ hasPd: this.#hasPd, judgesDisk: this.#detectsSlowDisk });
     this.#hasPd = false;
     void this.#askForTs();
   }
@@ -61,6 +65,6 @@ export class HealthMonitor {
     this.#isAskingForSettings = true;
     const settings = await this.#options.pd.ask({ kind: 'settings' }).catch(reportIfBug);
     this.#isAskingForSettings = false;
-    if (settings) this.#judgesDisk = !(Number(settings['slow-store-score']) > MAX_SLOW_SCORE);
+    if (settings) this.#detectsSlowDisk = !(Number(settings['slow-store-score']) > MAX_SLOW_SCORE);
   }
 }

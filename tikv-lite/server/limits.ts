@@ -49,7 +49,7 @@ export const FORWARD_AFTER_MS = 1000;
 /** The limit on the streams that a store forwards to others. Further ones are refused. */
 export const MAX_FORWARDED_STREAMS = 1024;
 /** The delay between ending a stream to a store and closing its connection. */
-export const GOODBYE_MS = 100;
+export const GRACEFUL_CLOSE_MS = 100;
 /** The timeout of a CheckLeader request. */
 export const LEADER_CHECK_TIMEOUT_MS = 2_000;
 /** How often a connection with calls in flight is checked for silence and timeouts. */

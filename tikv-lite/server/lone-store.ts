@@ -17,7 +17,7 @@ import {
 } from '../../pd/index.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedOfLoneStore } from '../feed/lone-feed.ts';
-import { type ClaimedDirectory, claimDirectory, firstRegionAlone } from '../raftstore/open-store.ts';
+import { type LockedDirectory, lockStoreDirectory, singleReplicaRegion } from '../raftstore/open-store.ts';
 import { DEFAULT_SPLIT_LIMITS, type SplitLimits } from '../raftstore/split-checker.ts';
 import { damagedStore } from '../raftstore/store-error.ts';
 import { noTransport } from '../raftstore/transport.ts';
@@ -46,7 +46,7 @@ export interface LoneStore {
 }
 
 /** Disables size-based splits unless a non-default size is configured. */
-function limitsAlone(wished: Partial<SplitLimits> = {}): SplitLimits {
+function standaloneLimits(wished: Partial<SplitLimits> = {}): SplitLimits {
   const limits = { ...DEFAULT_SPLIT_LIMITS, ...wished };
   const { splitBytes, splitKeys } = DEFAULT_SPLIT_LIMITS;
   return {
@@ -73,10 +73,10 @@ export async function openLoneStore(env: Env, options: LoneStoreOptions): Promis
   await refuseForeignDirectory(env.disk, directory);
   await refuseNodeDirectory(env.disk, directory);
   await takeReplacement(env.disk, directory, pdDirectory);
-  const claimed = await claimDirectory(env, options);
+  const claimed = await lockStoreDirectory(env, options);
   try {
     await requireSameCluster(env, options, claimed);
-    return await openClaimed(env, options, claimed);
+    return await openLocked(env, options, claimed);
   } catch (error) {
     await claimed.release();
     throw error;
@@ -87,7 +87,7 @@ export async function openLoneStore(env: Env, options: LoneStoreOptions): Promis
 async function requireSameCluster(
   { disk }: Env,
   { directory, pdDirectory }: LoneStoreOptions,
-  { identity }: ClaimedDirectory,
+  { identity }: LockedDirectory,
 ): Promise<void> {
   const state = await verifyStandaloneDirectory(disk, pdDirectory);
   if (state === undefined) return;
@@ -101,7 +101,7 @@ async function requireSameCluster(
   }
 }
 
-async function openClaimed(env: Env, options: LoneStoreOptions, claimed: ClaimedDirectory): Promise<LoneStore> {
+async function openLocked(env: Env, options: LoneStoreOptions, claimed: LockedDirectory): Promise<LoneStore> {
   const { directory, pdDirectory, schedule, logger, splitLimits, holdsUpgrade, ...rest } = options;
   const { identity } = claimed;
   const driver = await PlacementDriver.open({
@@ -123,7 +123,7 @@ async function openClaimed(env: Env, options: LoneStoreOptions, claimed: Claimed
       // The store predates its PD or PD's files are lost, so bootstrap PD. The store then reports its regions and ids.
       const { storeId, featureVersion = BASELINE_FEATURE_VERSION } = identity;
       logger?.warn(`${pdDirectory}/cluster is missing; rebuilding it from the store, with the default settings`);
-      await driver.bootstrap({ ...descriptorOf(env, options, featureVersion), storeId }, firstRegionAlone(storeId));
+      await driver.bootstrap({ ...descriptorOf(env, options, featureVersion), storeId }, singleReplicaRegion(storeId));
     }
     node = await openStoreNode(env, {
       ...rest,
@@ -131,7 +131,7 @@ async function openClaimed(env: Env, options: LoneStoreOptions, claimed: Claimed
       claimed,
       pd,
       transport: noTransport,
-      splitLimits: limitsAlone(splitLimits),
+      splitLimits: standaloneLimits(splitLimits),
       logger,
     });
     await node.registered;

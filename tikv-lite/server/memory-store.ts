@@ -12,7 +12,7 @@ import { RegionFeeds } from '../feed/region-feeds.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { MemoryEngine } from '../kv/memory-engine.ts';
 import { encodeWrite } from '../raftstore/command-codec.ts';
-import { firstRegionAlone } from '../raftstore/open-store.ts';
+import { singleReplicaRegion } from '../raftstore/open-store.ts';
 import { INITIAL_INDEX, INITIAL_TERM } from '../raftstore/region.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import { RegionHost } from '../txn/region-host.ts';
@@ -31,7 +31,7 @@ export interface MemoryStoreOptions {
 }
 
 const STORE = 1 as StoreId;
-const REGION = firstRegionAlone(STORE);
+const REGION = singleReplicaRegion(STORE);
 const OWN = defined(REGION.peers[0], 'a region has a member');
 const DONE = Promise.resolve();
 

@@ -76,7 +76,7 @@ export class PdWorker implements RegionObserver {
   readonly #options: PdWorkerOptions;
   readonly #pd: PdClient;
   #store: ReportedStore | undefined;
-  readonly #rounds: PeriodicTask;
+  readonly #periodicTask: PeriodicTask;
   #ticks = 0;
   #isReporting = false;
   /** The troubles in the last store heartbeat, as `#troubleSummary` gives them. */
@@ -93,7 +93,7 @@ export class PdWorker implements RegionObserver {
     this.#options = options;
     this.#pd = options.pd;
     this.#flow = new StoreFlowMeter(options.clock, options.onFlow);
-    this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
+    this.#periodicTask = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
     this.#recovery = new RecoveryWorker({
       carryOut: (orders) => defined(this.#store, 'only a store that registered gets orders').recovery.carryOut(orders),
       done: () => void this.#reportStore(),
@@ -111,17 +111,17 @@ export class PdWorker implements RegionObserver {
   async start(store: ReportedStore): Promise<void> {
     const { descriptor } = this.#options;
     await retryUntilPdResponds(this.#options, async () => {
-      if (!this.#rounds.isClosed) await this.#pd.putStore(descriptor);
+      if (!this.#periodicTask.isClosed) await this.#pd.putStore(descriptor);
     });
-    if (this.#rounds.isClosed) return;
+    if (this.#periodicTask.isClosed) return;
     this.#store = store;
     await this.#reportStore();
     this.#reportAllRegions();
-    this.#rounds.start();
+    this.#periodicTask.start();
   }
 
   close(): void {
-    this.#rounds.close();
+    this.#periodicTask.close();
   }
 
   becameLeader(region: RegionKv): void {
@@ -210,7 +210,7 @@ export class PdWorker implements RegionObserver {
   }
 
   #reportSoon(regionId: RegionId): void {
-    if (this.#rounds.isClosed) return;
+    if (this.#periodicTask.isClosed) return;
     this.#changed.add(regionId);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
@@ -223,7 +223,7 @@ export class PdWorker implements RegionObserver {
 
   #reportRegion(regionId: RegionId): void {
     const replica = this.#store?.region(regionId);
-    if (this.#rounds.isClosed || replica === undefined || !replica.isLeader) return;
+    if (this.#periodicTask.isClosed || replica === undefined || !replica.isLeader) return;
     this.#pd.regionHeartbeat({
       region: replica.region,
       leader: replica.peer,
@@ -234,7 +234,7 @@ export class PdWorker implements RegionObserver {
 
   async #reportStore(): Promise<void> {
     const store = this.#store;
-    if (store === undefined || this.#isReporting || this.#rounds.isClosed) return;
+    if (store === undefined || this.#isReporting || this.#periodicTask.isClosed) return;
     this.#isReporting = true;
     try {
       const figures = await this.#options.figures();
@@ -279,7 +279,12 @@ export class PdWorker implements RegionObserver {
   async #handleInstruction(instruction: RegionInstruction): Promise<void> {
     const { regionId, epoch, target } = instruction;
     const replica = this.#store?.region(regionId);
-    if (this.#rounds.isClosed || replica === undefined || !replica.isLeader || replica.peer.peerId !== target.peerId)
+    if (
+      this.#periodicTask.isClosed ||
+      replica === undefined ||
+      !replica.isLeader ||
+      replica.peer.peerId !== target.peerId
+    )
       return;
     if (compareEpochs(replica.epoch, epoch) !== 0) {
       this.#reportSoon(regionId);
@@ -288,7 +293,7 @@ export class PdWorker implements RegionObserver {
     if (this.#busy.has(regionId)) return;
     this.#busy.add(regionId);
     try {
-      await this.#carryOut(replica, instruction);
+      await this.#execute(replica, instruction);
     } catch (error) {
       if (!(error instanceof RegionError) && !(error instanceof PdError)) throw error;
       this.#options.logger?.info(
@@ -301,7 +306,7 @@ export class PdWorker implements RegionObserver {
     }
   }
 
-  async #carryOut(replica: RegionAdmin, instruction: RegionInstruction): Promise<void> {
+  async #execute(replica: RegionAdmin, instruction: RegionInstruction): Promise<void> {
     switch (instruction.kind) {
       case 'transfer-leader':
         return await replica.leadership.transfer(instruction.to.peerId);

@@ -18,7 +18,7 @@ import { RawRegion } from '../raw/raw-region.ts';
 import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { Latches } from '../txn/latches.ts';
-import { answerer, type CommandWrapper, pairToProto } from './command-support.ts';
+import { type CommandWrapper, commandWrapper, pairToProto } from './command-support.ts';
 import { contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
 
 export interface RawCommandOptions {
@@ -34,7 +34,7 @@ class RefusedRequest extends Error {
 }
 
 export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
-  const answering = answerer(logger);
+  const answering = commandWrapper(logger);
   const latches = new Latches();
   const wireApi = api === 'v1' ? kvrpcpb.APIVersion.V1 : kvrpcpb.APIVersion.V1TTL;
 

@@ -13,13 +13,13 @@ export interface RecoveryWorkerOptions {
 }
 
 /** The number of ticks after an order at which a heartbeat is always sent, because further orders are expected. */
-const ALERT_TICKS = 60;
+const FAST_REPORT_TICKS = 60;
 
 export class RecoveryWorker {
   readonly #options: RecoveryWorkerOptions;
   #isBusy = false;
   #inventory: Inventory | undefined;
-  #alertTicks = 0;
+  #fastReportTicks = 0;
 
   constructor(options: RecoveryWorkerOptions) {
     this.#options = options;
@@ -32,8 +32,8 @@ export class RecoveryWorker {
 
   /** Returns whether an extra heartbeat is due at this tick. */
   tick(): boolean {
-    if (this.#alertTicks === 0) return false;
-    this.#alertTicks--;
+    if (this.#fastReportTicks === 0) return false;
+    this.#fastReportTicks--;
     return true;
   }
 
@@ -41,7 +41,7 @@ export class RecoveryWorker {
   answered(sent: Inventory | undefined, orders: RecoveryOrders | undefined): void {
     if (sent === this.#inventory) this.#inventory = undefined;
     if (orders === undefined || this.#isBusy) return;
-    this.#alertTicks = ALERT_TICKS;
+    this.#fastReportTicks = FAST_REPORT_TICKS;
     this.#isBusy = true;
     this.#options
       .carryOut(orders)

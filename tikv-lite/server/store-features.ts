@@ -14,7 +14,7 @@ import {
   NEWEST_FEATURE_VERSION,
   PeriodicTask,
 } from '../../base/index.ts';
-import { askFeatures, type PdClient, PdError } from '../../pd/index.ts';
+import { fetchFeatures, type PdClient, PdError } from '../../pd/index.ts';
 import { recordFeatureVersion } from '../raftstore/open-store.ts';
 
 /** How often PD is asked during an upgrade. */
@@ -75,7 +75,7 @@ export class StoreFeatures implements ActiveFeatures {
     const { pd, directory, logger } = this.#options;
     if (this.#polls.isClosed) return;
     try {
-      const { activeVersion } = await askFeatures(pd);
+      const { activeVersion } = await fetchFeatures(pd);
       if (activeVersion > this.#version && !this.#polls.isClosed) {
         await recordFeatureVersion(this.#env.disk, directory, activeVersion);
         this.#version = activeVersion;

@@ -7,10 +7,10 @@ import type { RegionAdmin, SampledFlow } from '../raftstore/region-kv.ts';
 
 const MS_PER_SECOND = 1000;
 /** As in TiKV, a region below these rates per second is not reported. */
-const LEAST_BYTES_READ = 8192;
-const LEAST_KEYS_READ = 128;
-const LEAST_BYTES_WRITTEN = 1024;
-const LEAST_KEYS_WRITTEN = 32;
+const MIN_BYTES_READ = 8192;
+const MIN_KEYS_READ = 128;
+const MIN_BYTES_WRITTEN = 1024;
+const MIN_KEYS_WRITTEN = 32;
 /** The maximum number of regions in one heartbeat. */
 const MAX_REGIONS = 1000;
 /** The number of regions, from the busiest, for which a heartbeat has the keys of a load-based split. */
@@ -49,7 +49,7 @@ export class StoreFlowMeter {
       total.bytesWritten += flow.bytesWritten;
       total.keysWritten += flow.keysWritten;
       total.writeRequests += flow.writeRequests;
-      if (isMuch(flow, intervalMs / MS_PER_SECOND)) busy.push({ regionId: region.regionId, ...sampled });
+      if (isHot(flow, intervalMs / MS_PER_SECOND)) busy.push({ regionId: region.regionId, ...sampled });
     }
     this.#listener?.(active, intervalMs);
     busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));
@@ -68,12 +68,11 @@ function loadOf(flow: Flow): number {
   return loadOfRead(readRequests, keysRead, bytesRead) + loadOfWrite(writeRequests, keysWritten, bytesWritten);
 }
 
-function isMuch(flow: Flow, seconds: number): boolean {
+function isHot(flow: Flow, seconds: number): boolean {
   const isRead =
-    flow.bytesRead >= LEAST_BYTES_READ * seconds ||
-    Math.max(flow.keysRead, flow.readRequests) >= LEAST_KEYS_READ * seconds;
+    flow.bytesRead >= MIN_BYTES_READ * seconds || Math.max(flow.keysRead, flow.readRequests) >= MIN_KEYS_READ * seconds;
   const isWritten =
-    flow.bytesWritten >= LEAST_BYTES_WRITTEN * seconds ||
-    Math.max(flow.keysWritten, flow.writeRequests) >= LEAST_KEYS_WRITTEN * seconds;
+    flow.bytesWritten >= MIN_BYTES_WRITTEN * seconds ||
+    Math.max(flow.keysWritten, flow.writeRequests) >= MIN_KEYS_WRITTEN * seconds;
   return isRead || isWritten;
 }

@@ -46,7 +46,7 @@ export class StoreLink {
     this.#storeId = storeId;
     this.#options = options;
     this.largeAppends = new LargeAppends(storeId, options, (message) => this.send([message]));
-    this.#address = new StoreAddress(options, storeId, () => this.#broke(this.#stream, 'the store has moved'));
+    this.#address = new StoreAddress(options, storeId, () => this.#onStreamError(this.#stream, 'the store has moved'));
   }
 
   /** Connects in advance of the first message, backing off after failures. */
@@ -115,7 +115,7 @@ export class StoreLink {
       stream.onMessage(() => undefined);
       stream.onClose((error) => {
         if (error?.code === 'failed-precondition') this.#refused(stream, error.message);
-        else this.#broke(stream, error?.message ?? 'closed by the other store');
+        else this.#onStreamError(stream, error?.message ?? 'closed by the other store');
       });
       stream.onDrain(() => {
         this.#isBlocked = false;
@@ -127,7 +127,7 @@ export class StoreLink {
       this.#flush();
     } catch (error) {
       this.#failures++;
-      this.#broke(undefined, messageOf(error));
+      this.#onStreamError(undefined, messageOf(error));
     }
   }
 
@@ -142,10 +142,10 @@ export class StoreLink {
       this.#options.logger?.warn(details, 'another process has the address of a store; will retry');
     }
     this.#loggedRefusal = reason;
-    this.#broke(stream, reason, REFUSED_RECONNECT_MS);
+    this.#onStreamError(stream, reason, REFUSED_RECONNECT_MS);
   }
 
-  #broke(stream: RaftStream | undefined, reason: string, pauseMs = RAFT_RECONNECT_MS): void {
+  #onStreamError(stream: RaftStream | undefined, reason: string, pauseMs = RAFT_RECONNECT_MS): void {
     if (this.#isClosed() || stream !== this.#stream) return;
     this.#options.logger?.debug({ store: this.#storeId, reason }, 'raft connection broke');
     this.#disconnect();

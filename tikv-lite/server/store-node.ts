@@ -25,7 +25,7 @@ import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
 import { PeriodicChecks } from '../raftstore/consistency/periodic-checks.ts';
 import {
   type Bootstrap,
-  claimDirectory,
+  lockStoreDirectory,
   openStore,
   type StoredIdentity,
   type StoreOptions,
@@ -127,7 +127,7 @@ export interface StoreNode {
  * 'mismatch' if it belongs to another cluster, …), DiskError or PdError.
  */
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
-  const claimed = options.claimed ?? (await claimDirectory(env, options));
+  const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
     return await assemble(env, { ...options, claimed }, await identify(env, options, claimed.identity));
   } catch (error) {

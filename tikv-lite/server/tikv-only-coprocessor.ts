@@ -21,7 +21,7 @@ import { WireError } from '../coprocessor/wire/expression.ts';
 import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
-import { answerer } from './command-support.ts';
+import { commandWrapper } from './command-support.ts';
 import { bypassOf, contextFromProto } from './convert/basics.ts';
 import { lockInfoToProto } from './convert/key-error.ts';
 import { inShoalDialect } from './tikv-only-dag.ts';
@@ -34,7 +34,7 @@ type Rows = Extract<CoprocessorReply, { kind: 'rows' }>;
 type Run = (request: CoprocessorRequest) => Promise<CoprocessorReply | LockedRead>;
 
 export function tikvOnlyCoprocessor(kv: KvService, logger: Logger | undefined): TxnCommands['coprocessor'] {
-  return answerer(logger)(coprocessor.Response, (message: coprocessor.Request) => answer(kv, message));
+  return commandWrapper(logger)(coprocessor.Response, (message: coprocessor.Request) => answer(kv, message));
 }
 
 async function answer(kv: KvService, message: coprocessor.Request): Promise<coprocessor.Response> {

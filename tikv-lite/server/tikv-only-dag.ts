@@ -30,7 +30,7 @@ const FIRST_HANDLE_ID = 2 ** 30;
 const INT_CAST = 0;
 const STRING_CAST = 33;
 const RTRIM = 7042;
-const IN_SHOAL: ReadonlyMap<number, number> = new Map([
+const SHOAL_SIGNATURES: ReadonlyMap<number, number> = new Map([
   [TIKV_SIGNATURES['int as real'], 1],
   [TIKV_SIGNATURES['int as decimal'], 2],
   [TIKV_SIGNATURES['binary instr'], 7024],
@@ -107,7 +107,7 @@ function expressionOf(expr: tipb.Expr): tipb.Expr {
   const isFunction = expr.tp === ExprType.ScalarFunc;
   const { sig = 0 } = expr;
   const name = isFunction ? functionOf(sig) : undefined;
-  if (name === 'cast' && !IN_SHOAL.has(sig)) throw new WireError(`cast ${sig} is not imitated`);
+  if (name === 'cast' && !SHOAL_SIGNATURES.has(sig)) throw new WireError(`cast ${sig} is not imitated`);
   const classes = new Set(expr.children.map(typeOf).map((each) => (isString(each) ? 'string' : each.class)));
   if (name !== undefined && OPERATORS.has(name) && classes.size > 1) throw new WireError(`Invalid ${name} signature`);
   const text = type.charset.name === 'binary' ? fieldTypes.longblob() : fieldTypes.longtext(type.collation);
@@ -119,7 +119,7 @@ function expressionOf(expr: tipb.Expr): tipb.Expr {
     const collated = callOf(STRING_CAST, expressionOf(child), text);
     return name !== undefined && OPERATORS.has(name) ? unpadded(collated) : collated;
   });
-  return { ...expr, children, ...(isFunction && { sig: IN_SHOAL.get(sig) ?? sig }) };
+  return { ...expr, children, ...(isFunction && { sig: SHOAL_SIGNATURES.get(sig) ?? sig }) };
 }
 
 function sortKeyOf(expr: tipb.Expr): tipb.Expr {

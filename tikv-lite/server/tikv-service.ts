@@ -37,7 +37,7 @@ import { confirmLeaderClaims } from '../txn/leader-check.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { type CommandTable, serveBatchCommands } from './batch-commands.ts';
-import { answerer, clusterIdOf, type RegionsOfStore } from './command-support.ts';
+import { clusterIdOf, commandWrapper, type RegionsOfStore } from './command-support.ts';
 import { contextFromProto, NO_BYTES } from './convert/basics.ts';
 import { claimFromProto } from './convert/leader-claim.ts';
 import { FORWARDED_HOST_HEADER, Forwarder } from './forwarding.ts';
@@ -165,7 +165,7 @@ function storeMethods(
   { store, kv, safe, pd, clock, timers, lockWaits = () => [], logger }: TikvServiceOptions,
   getHealthFeedback: () => kvrpcpb.GetHealthFeedbackResponse,
 ): TikvHandlers {
-  const answering = answerer(logger);
+  const answering = commandWrapper(logger);
   return {
     splitRegion: answering(kvrpcpb.SplitRegionResponse, async (request: kvrpcpb.SplitRegionRequest) => {
       const context = contextFromProto(request.context);

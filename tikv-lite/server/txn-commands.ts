@@ -21,7 +21,14 @@ import type { LockInfo } from '../mvcc/lock.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService, RequestContext } from '../txn/kv-service.ts';
 import type { Done } from '../txn/region-service.ts';
-import { answerer, locked, lockedPair, pairToProto, type RegionsOfStore, regionRange } from './command-support.ts';
+import {
+  commandWrapper,
+  locked,
+  lockedPair,
+  pairToProto,
+  type RegionsOfStore,
+  regionRange,
+} from './command-support.ts';
 import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
@@ -49,7 +56,7 @@ interface TxnCommandParts {
 
 /** Returns the handlers, keyed by the case names of BatchCommands. */
 export function txnCommands({ kv, store, logger }: TxnCommandParts) {
-  const answering = answerer(logger);
+  const answering = commandWrapper(logger);
   return {
     get: answering(kvrpcpb.GetResponse, async (request: kvrpcpb.GetRequest) => {
       const context = contextFromProto(request.context);

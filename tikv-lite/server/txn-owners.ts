@@ -33,8 +33,8 @@ export class TxnOwner {
   isPromising = false;
   isClosed = false;
   /** The client promised a graceful close and has not made one. */
-  #isMissed = false;
-  #saysGoodbye = false;
+  #awaitsGracefulClose = false;
+  #closesGracefully = false;
   quietChecks = 0;
   transactions = 0;
 
@@ -47,14 +47,14 @@ export class TxnOwner {
    * `saysGoodbye` it also withdraws that promise explicitly first.
    */
   promises(endsStreams: boolean, saysGoodbye = false): void {
-    this.#saysGoodbye = saysGoodbye;
+    this.#closesGracefully = saysGoodbye;
     this.isPromising = true;
-    this.#isMissed = endsStreams;
+    this.#awaitsGracefulClose = endsStreams;
   }
 
   /** The stream has ended, because the client dropped the connection or its socket was closed. */
   ended(): void {
-    if (!this.#saysGoodbye) this.#isMissed = false;
+    if (!this.#closesGracefully) this.#awaitsGracefulClose = false;
   }
 
   closed(): void {
@@ -64,11 +64,11 @@ export class TxnOwner {
 
   get isGone(): boolean {
     if (!this.isClosed) return this.quietChecks >= SILENT_CHECKS;
-    return this.quietChecks >= (this.#isMissed ? BROKEN_CHECKS : CLOSED_CHECKS);
+    return this.quietChecks >= (this.#awaitsGracefulClose ? BROKEN_CHECKS : CLOSED_CHECKS);
   }
 }
 
-interface Belonging {
+interface Ownership {
   readonly owner: TxnOwner;
   readonly atCheck: number;
 }
@@ -76,7 +76,7 @@ interface Belonging {
 export class TxnOwners {
   readonly #timers: Timers;
   /** Ordered from least to most recently seen. */
-  readonly #transactions = new LruCache<Ts, Belonging>(MAX_TRANSACTIONS, {
+  readonly #transactions = new LruCache<Ts, Ownership>(MAX_TRANSACTIONS, {
     onEvict: ({ owner }) => owner.transactions--,
   });
   readonly #watched = new Set<TxnOwner>();

@@ -89,7 +89,7 @@ export class CommitReservations {
     const reserved = new MaxTs();
     reserved.advance((guard.minCommitTs - 1n) as Ts);
     const step = (reader: MvccReader): R => {
-      const guarded = this.#unguard(reservation);
+      const guarded = this.#removeMemoryLocks(reservation);
       try {
         return prewrite(reader, guarded.length === ticket.keys.length ? reserved : concurrency.maxTs);
       } catch (error) {
@@ -115,7 +115,7 @@ export class CommitReservations {
   }
 
   /** Returns the keys that still had the guard, which a split or a reload of the lock table removes. */
-  #unguard({ ticket, guard }: Reservation): readonly Key[] {
+  #removeMemoryLocks({ ticket, guard }: Reservation): readonly Key[] {
     const { locks } = this.#parts;
     const guarded = ticket.keys.filter((key) => locks.written(key) === guard);
     for (const key of guarded) locks.withdraw(key);
@@ -123,7 +123,7 @@ export class CommitReservations {
   }
 
   #release(reservation: Reservation): void {
-    this.#unguard(reservation);
+    this.#removeMemoryLocks(reservation);
     this.#parts.writes.release(reservation.ticket);
   }
 }

@@ -45,7 +45,7 @@ const REMOTE_EDGE_LIFE_MS = 3000;
 const SWEEP_MS = 1000;
 const MAX_REMOTE_EDGES = 65_536;
 /** The limit on concurrent requests to the detector. Further waits are reported when the client retries. */
-const MAX_ASKING = 4096;
+const MAX_PENDING_REQUESTS = 4096;
 
 interface RemoteEdge {
   readonly edge: WaitForEdge;
@@ -59,7 +59,7 @@ export class DeadlockService {
   #detectorId: StoreId | undefined;
   #searching: Promise<StoreId | undefined> | undefined;
   #sweep: TimerHandle | undefined;
-  #asking = 0;
+  #pendingRequests = 0;
   #isClosed = false;
 
   constructor(options: DeadlockServiceOptions) {
@@ -86,13 +86,13 @@ export class DeadlockService {
 
   /** Reports a local wait to the detector. `found` is called if it closes a cycle. */
   waits(edge: WaitForEdge, found: (waitChain: readonly Ts[]) => void): void {
-    this.#ask({ kind: 'detect', edge }).then((waitChain) => {
+    this.#sendToDetector({ kind: 'detect', edge }).then((waitChain) => {
       if (waitChain !== undefined) found(waitChain);
     }, reportIfBug);
   }
 
   done(edge: WaitForEdge): void {
-    this.#ask({ kind: 'done', edge }).catch(reportIfBug);
+    this.#sendToDetector({ kind: 'done', edge }).catch(reportIfBug);
   }
 
   close(): void {
@@ -100,12 +100,12 @@ export class DeadlockService {
     this.#sweep?.cancel();
   }
 
-  async #ask(request: DeadlockRequest): Promise<readonly Ts[] | undefined> {
+  async #sendToDetector(request: DeadlockRequest): Promise<readonly Ts[] | undefined> {
     const { client, isDetector, storeId } = this.#options;
-    if (this.#isClosed || isDetector() || this.#asking >= MAX_ASKING) return undefined;
-    this.#asking++;
+    if (this.#isClosed || isDetector() || this.#pendingRequests >= MAX_PENDING_REQUESTS) return undefined;
+    this.#pendingRequests++;
     try {
-      const detectorId = this.#detectorId ?? (await this.#search());
+      const detectorId = this.#detectorId ?? (await this.#findDetector());
       if (detectorId === undefined || detectorId === storeId) {
         this.#detectorId = undefined;
         return undefined;
@@ -115,11 +115,11 @@ export class DeadlockService {
       this.#detectorId = undefined;
       throw error;
     } finally {
-      this.#asking--;
+      this.#pendingRequests--;
     }
   }
 
-  async #search(): Promise<StoreId | undefined> {
+  async #findDetector(): Promise<StoreId | undefined> {
     this.#searching ??= this.#options.findDetector().finally(() => {
       this.#searching = undefined;
     });

@@ -37,19 +37,19 @@ export class GcWorker {
   readonly #options: GcWorkerOptions;
   /** Safe points up to which regions led here are clean. */
   #cleaned = new Map<RegionId, Ts>();
-  readonly #rounds: PeriodicTask;
+  readonly #periodicTask: PeriodicTask;
   #removedRecords = 0;
   #safePoint = NO_TS;
 
   constructor(options: GcWorkerOptions) {
     this.#options = options;
-    this.#rounds = new PeriodicTask({
+    this.#periodicTask = new PeriodicTask({
       timers: options.timers,
       intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
       round: () => this.#round(),
       failed: (error) => options.logger?.warn({ error: String(error) }, 'garbage collection round failed; will retry'),
     });
-    this.#rounds.start();
+    this.#periodicTask.start();
   }
 
   /** The last safe point received from PD, or NO_TS. */
@@ -64,7 +64,7 @@ export class GcWorker {
 
   /** A round in progress stops after its current slice. */
   close(): void {
-    this.#rounds.close();
+    this.#periodicTask.close();
   }
 
   async #round(): Promise<void> {
@@ -76,15 +76,15 @@ export class GcWorker {
     this.#cleaned = new Map();
     for (const region of host.regions) {
       const done = before.get(region.regionId) ?? NO_TS;
-      if (done >= gcSafePoint || (await this.#cleanPatiently(region, gcSafePoint))) {
+      if (done >= gcSafePoint || (await this.#cleanWithRetries(region, gcSafePoint))) {
         this.#cleaned.set(region.regionId, done > gcSafePoint ? done : gcSafePoint);
       }
-      if (this.#rounds.isClosed) return;
+      if (this.#periodicTask.isClosed) return;
     }
   }
 
-  async #cleanPatiently(region: RegionService, safePoint: Ts): Promise<boolean> {
-    for (let attempt = 0; attempt < ATTEMPTS && !this.#rounds.isClosed; attempt++) {
+  async #cleanWithRetries(region: RegionService, safePoint: Ts): Promise<boolean> {
+    for (let attempt = 0; attempt < ATTEMPTS && !this.#periodicTask.isClosed; attempt++) {
       if (await this.#clean(region, safePoint)) return true;
       await pause(this.#options.timers, PAUSE_MS);
     }
@@ -95,7 +95,7 @@ export class GcWorker {
   async #clean(region: RegionService, safePoint: Ts): Promise<boolean> {
     let cursor: GcCursor | undefined = '' as GcCursor;
     try {
-      while (cursor !== undefined && !this.#rounds.isClosed) {
+      while (cursor !== undefined && !this.#periodicTask.isClosed) {
         const slice = await region.collectGarbage(safePoint, cursor);
         this.#removedRecords += slice.removedRecords;
         cursor = slice.next;

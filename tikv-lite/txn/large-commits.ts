@@ -15,7 +15,7 @@
 
 import { type Key, NO_TS, type Timers, type Ts, yieldNow } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import type { Growth } from '../mvcc/changes.ts';
+import type { RecordCountDelta } from '../mvcc/changes.ts';
 import { type PrewriteRequest, prewrite } from '../mvcc/commands/prewrite.ts';
 import { DATA_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
 import type { Lock } from '../mvcc/lock.ts';
@@ -63,7 +63,7 @@ interface EncodedBatch {
 
 interface EncodedCommit {
   readonly batches: readonly EncodedBatch[];
-  readonly growths: readonly Growth[];
+  readonly growths: readonly RecordCountDelta[];
   /** The request of the last batch. */
   readonly request: PrewriteRequest;
   /** The guard with the greatest provisional commit_ts. */
@@ -96,7 +96,7 @@ export class LargeCommits {
     try {
       encoded = await this.#encode(request, maxBytes, ticket);
       const freshTs = await oracle.getTs();
-      guard = encoded && this.#chooseGuard(encoded, freshTs, ticket.keys);
+      guard = encoded && this.#chooseMemoryLock(encoded, freshTs, ticket.keys);
     } finally {
       if (guard === undefined) writes.release(ticket);
     }
@@ -109,7 +109,7 @@ export class LargeCommits {
     const { concurrency, oracle, writes, timers } = this.#parts;
     const provisionalTs = await oracle.getTs();
     const batches: EncodedBatch[] = [];
-    const growths: Growth[] = [];
+    const growths: RecordCountDelta[] = [];
     let last: Pick<EncodedCommit, 'request' | 'guard'> | undefined;
     let entryBytes = 0;
     let contentBytes = 0;
@@ -133,7 +133,7 @@ export class LargeCommits {
   }
 
   /** Returns the guard with the final commit_ts, or undefined if the transaction cannot commit now. */
-  #chooseGuard({ request, guard }: EncodedCommit, freshTs: Ts, keys: readonly Key[]): Lock | undefined {
+  #chooseMemoryLock({ request, guard }: EncodedCommit, freshTs: Ts, keys: readonly Key[]): Lock | undefined {
     const { concurrency, ranges, isSynced } = this.#parts;
     if (!isSynced() || ranges.firstBlockedWrite(keys, request.startTs) !== undefined) return undefined;
     let commitTs = (concurrency.maxTs.current + 1n) as Ts;

@@ -54,7 +54,7 @@ export class Latches {
   /** Readers that wait for a holder to finish, without taking the latch. */
   readonly #watchers = new Map<Key, (() => void)[]>();
   /** Held tickets that are stored as units instead of in `#owners`. Their key ranges do not overlap. */
-  readonly #whole = new Set<LatchTicket>();
+  readonly #bulkTickets = new Set<LatchTicket>();
   /** Held range tickets, which do not overlap. */
   readonly #spans = new Map<LatchTicket, Span>();
   readonly #onWait: (() => void) | undefined;
@@ -67,7 +67,7 @@ export class Latches {
   isFree(key: Key): boolean {
     if (this.#spans.size > 0) this.#enterInSpan(key);
     if (this.#owners.size > 0 && this.#owners.has(key)) return false;
-    return this.#wholeWith(key) === undefined;
+    return this.#bulkTicketWith(key) === undefined;
   }
 
   #enterInSpan(key: Key): void {
@@ -78,24 +78,24 @@ export class Latches {
     }
   }
 
-  #wholeWith(key: Key): LatchTicket | undefined {
-    if (this.#whole.size === 0) return undefined;
-    for (const ticket of this.#whole) if (hasKey(ticket.keys, key)) return ticket;
+  #bulkTicketWith(key: Key): LatchTicket | undefined {
+    if (this.#bulkTickets.size === 0) return undefined;
+    for (const ticket of this.#bulkTickets) if (hasKey(ticket.keys, key)) return ticket;
     return undefined;
   }
 
-  #takeApart(ticket: LatchTicket | undefined): void {
+  #splitIntoKeys(ticket: LatchTicket | undefined): void {
     if (ticket === undefined) return;
-    this.#whole.delete(ticket);
+    this.#bulkTickets.delete(ticket);
     for (const key of ticket.keys) this.#owners.set(key, ticket);
   }
 
   /** Returns whether a large ticket can be stored as one unit. Units that overlap it are split into single keys. */
-  #mayStayWhole(keys: readonly Key[]): boolean {
+  #mayLatchInBulk(keys: readonly Key[]): boolean {
     const isOrdered = isAscending(keys);
-    for (const other of this.#whole) {
+    for (const other of this.#bulkTickets) {
       const isAside = isOrdered && (other.keys.at(-1)! < keys[0]! || other.keys[0]! > keys.at(-1)!);
-      if (!isAside) this.#takeApart(other);
+      if (!isAside) this.#splitIntoKeys(other);
     }
     if (!isOrdered || this.#owners.size > keys.length / 4) return false;
     for (const key of this.#owners.keys()) if (hasKey(keys, key)) return false;
@@ -106,9 +106,9 @@ export class Latches {
   acquire(keys: readonly Key[]): LatchTicket {
     const ticket = new LatchTicket(keys);
     if (this.#spans.size > 0) for (const key of keys) this.#enterInSpan(key);
-    if (keys.length < MANY_KEYS) for (const key of keys) this.#takeApart(this.#wholeWith(key));
-    else if (this.#mayStayWhole(keys)) {
-      this.#whole.add(ticket);
+    if (keys.length < MANY_KEYS) for (const key of keys) this.#splitIntoKeys(this.#bulkTicketWith(key));
+    else if (this.#mayLatchInBulk(keys)) {
+      this.#bulkTickets.add(ticket);
       return ticket;
     }
     let hasRepeats = false;
@@ -136,7 +136,7 @@ export class Latches {
   acquireBetween(first: Key, last: Key): LatchTicket | undefined {
     const meets = (from: Key, to: Key): boolean => from <= last && first <= to;
     for (const key of this.#owners.keys()) if (meets(key, key)) return undefined;
-    for (const { keys } of this.#whole) if (meets(keys[0]!, keys.at(-1)!)) return undefined;
+    for (const { keys } of this.#bulkTickets) if (meets(keys[0]!, keys.at(-1)!)) return undefined;
     for (const span of this.#spans.values()) if (meets(span.first, span.last)) return undefined;
     const wanted: Key[] = [];
     const ticket = new LatchTicket(wanted);
@@ -147,7 +147,7 @@ export class Latches {
   release(ticket: LatchTicket): void {
     assert(ticket.isHeld, 'only a held ticket is released');
     if (this.#spans.size > 0) this.#spans.delete(ticket);
-    if (this.#whole.size > 0 && this.#whole.delete(ticket)) return;
+    if (this.#bulkTickets.size > 0 && this.#bulkTickets.delete(ticket)) return;
     for (const key of ticket.keys) {
       if (this.#watchers.size > 0) this.#notify(key);
       if (this.#queues.size > 0) this.#handOver(key);
@@ -158,7 +158,7 @@ export class Latches {
   /** Resolves when the current holder releases the key. The next ticket may hold it by then. */
   whenReleased(key: Key): Promise<void> {
     this.#enterInSpan(key);
-    this.#takeApart(this.#wholeWith(key));
+    this.#splitIntoKeys(this.#bulkTicketWith(key));
     assert(this.#owners.has(key), 'the key is latched');
     this.#onWait?.();
     return new Promise((resolve) => {

@@ -23,7 +23,7 @@ import { CHUNK_KEYS, type LeaderWrites, toDone } from './leader-writes.ts';
 import type { LockTable } from './lock-table.ts';
 import { type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
 import type { RangeLockTable } from './range-lock-table.ts';
-import { checkKey, checkKeys, tooManyWait } from './region-checks.ts';
+import { checkKey, checkKeys, tooManyWaitersError } from './region-checks.ts';
 import type { Done, Failed, PessimisticLockReply } from './region-service.ts';
 
 /** How long after the announcement of a leader transfer new pessimistic locks go through the log. */
@@ -97,16 +97,16 @@ export class LeaderLocks {
     if (this.#waits.keepsPlaceOf(request.startTs)) return this.#resume(request, waitMs);
     const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
     if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
-      return this.#lockPatiently(request, waitMs, result);
+      return this.#lockWithWait(request, waitMs, result);
     if (result.kind === 'locked') this.#waits.holderChanged(request.key, request.startTs);
     if (result.kind !== 'blocked') return toLockReply(result);
-    return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockPatiently(request, waitMs, result);
+    return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockWithWait(request, waitMs, result);
   }
 
   #resume(request: PessimisticLockRequest, waitMs: number): Promise<PessimisticLockReply> {
     return this.#waits.resume(request.startTs, () => {
       const first = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
-      return this.#lockPatiently(request, waitMs, first);
+      return this.#lockWithWait(request, waitMs, first);
     });
   }
 
@@ -134,7 +134,7 @@ export class LeaderLocks {
   }
 
   /** All requests that wait for a key's lock or latch share one queue, and each release wakes its head. */
-  async #lockPatiently(
+  async #lockWithWait(
     request: PessimisticLockRequest,
     waitMs: number,
     first: ValueOrPromise<LockAttempt>,
@@ -153,7 +153,8 @@ export class LeaderLocks {
         result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
         continue;
       }
-      if (result.kind !== 'busy' && waitMs <= 0) return this.#pass(key, awaitedTs, this.#refusal(key, result));
+      if (result.kind !== 'busy' && waitMs <= 0)
+        return this.#wakeNextWaiter(key, awaitedTs, this.#refusal(key, result));
       const holderTs =
         result.kind === 'busy' ? NO_TS : result.kind === 'blocked' ? result.lock.startTs : result.holderTs;
       // A later request in the queue may be the holder of the range lock itself.
@@ -169,7 +170,7 @@ export class LeaderLocks {
         keepsPlace: request.keepsPlace,
       });
       if (outcome.kind === 'gone') throw outcome.error;
-      if (outcome.kind === 'full') throw tooManyWait(this.#kv);
+      if (outcome.kind === 'full') throw tooManyWaitersError(this.#kv);
       if (outcome.kind === 'deadlock') {
         const { waitChain } = outcome;
         return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
@@ -183,7 +184,7 @@ export class LeaderLocks {
       this.#waits.holderChanged(key, startTs);
       return toLockReply(result);
     }
-    return this.#pass(key, awaitedTs, toLockReply(result));
+    return this.#wakeNextWaiter(key, awaitedTs, toLockReply(result));
   }
 
   #refusal(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' }>): PessimisticLockReply {
@@ -206,7 +207,7 @@ export class LeaderLocks {
   }
 
   /** A woken request that does not take the lock wakes the next one. */
-  #pass(key: Key, awaitedTs: Ts | undefined, reply: PessimisticLockReply): PessimisticLockReply {
+  #wakeNextWaiter(key: Key, awaitedTs: Ts | undefined, reply: PessimisticLockReply): PessimisticLockReply {
     if (awaitedTs !== undefined) this.#waits.wake(key);
     return reply;
   }

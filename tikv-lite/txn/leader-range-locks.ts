@@ -20,7 +20,7 @@ import { RangeChecks } from './range-checks.ts';
 import { RangeLockLifetime } from './range-lock-lifetime.ts';
 import { type Conflict, RangeHolder, type RangeLockTable } from './range-lock-table.ts';
 import type { RangeWatch } from './range-watches.ts';
-import { checkKeys, checkRange, tooManyWait } from './region-checks.ts';
+import { checkKeys, checkRange, tooManyWaitersError } from './region-checks.ts';
 import type {
   CheckRangesRequest,
   Done,
@@ -32,7 +32,7 @@ import type {
 import type { TableWriteTimes } from './table-write-times.ts';
 
 /** The most locks and intents of one transaction in a region. Shoal's client stays far below it. */
-const MAX_HELD = 1 << 19;
+const MAX_HELD_LOCKS = 1 << 19;
 const UNCHANGED: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
 const CHANGED: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
 
@@ -50,7 +50,7 @@ export interface LeaderRangeLocksParts {
   readonly isHandingOver: () => boolean;
 }
 
-interface Obstacle extends Conflict {
+interface Blocker extends Conflict {
   /** The lock on the key, if that is the obstacle. */
   readonly lock?: Lock | undefined;
   /** The other transaction only waits for the key, and came first. */
@@ -73,12 +73,12 @@ export class LeaderRangeLocks {
     const holder = table.holder(request.startTs);
     if (holder !== undefined && request.expires) this.lifetime.renew(holder);
     this.#checkServed(request);
-    if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD)
+    if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD_LOCKS)
       return failed({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
     if (waits.keepsPlaceOf(request.startTs))
-      return waits.resume(request.startTs, (awaited) => this.#lockPatiently(request, waitMs, awaited));
-    if (this.#mayMeetStored(request) || this.#obstacleOf(request, true) !== undefined)
-      return this.#lockPatiently(request, waitMs);
+      return waits.resume(request.startTs, (awaited) => this.#lockWithWait(request, waitMs, awaited));
+    if (this.#mayHitStoredLock(request) || this.#blockerOf(request, true) !== undefined)
+      return this.#lockWithWait(request, waitMs);
     return this.#grant(request, false);
   }
 
@@ -89,15 +89,15 @@ export class LeaderRangeLocks {
     read();
   }
 
-  async #lockPatiently(whole: RangeLockRequest, waitMs: number, firstAwaited?: Awaited): Promise<RangeLockReply> {
+  async #lockWithWait(whole: RangeLockRequest, waitMs: number, firstAwaited?: Awaited): Promise<RangeLockReply> {
     const { kv, table, waits } = this.#parts;
     const { startTs } = whole;
     let request = whole;
     let awaited = firstAwaited;
     for (;;) {
       this.#checkServed(request);
-      const stored = this.#mayMeetStored(request) ? await this.#storedObstacle(request) : undefined;
-      const obstacle = earlier(this.#obstacleOf(request, awaited === undefined), stored?.obstacle);
+      const stored = this.#mayHitStoredLock(request) ? await this.#storedBlocker(request) : undefined;
+      const obstacle = earlier(this.#blockerOf(request, awaited === undefined), stored?.obstacle);
       if (stored !== undefined) this.lifetime.drop(stored.guard);
       if (obstacle === undefined) {
         if (awaited !== undefined) this.#leaveQueue(request, awaited);
@@ -124,7 +124,7 @@ export class LeaderRangeLocks {
         keepsPlace: whole.keepsPlace,
       });
       if (outcome.kind === 'gone') throw outcome.error;
-      if (outcome.kind === 'full') throw tooManyWait(kv);
+      if (outcome.kind === 'full') throw tooManyWaitersError(kv);
       if (outcome.kind === 'timeout') return blocked;
       if (outcome.kind === 'deadlock')
         return failed({ kind: 'deadlock', key, lockTs: holderTs, waitChain: outcome.waitChain });
@@ -133,7 +133,7 @@ export class LeaderRangeLocks {
   }
 
   /** Lets the next waiter try, unless all of them would have to wait for this request now. */
-  #leaveQueue(request: RangeLockRequest, { key, holderTs }: Obstacle): void {
+  #leaveQueue(request: RangeLockRequest, { key, holderTs }: Blocker): void {
     const { waits } = this.#parts;
     if (!request.isInstant && modeAt(request, key) === 'exclusive' && waits.areAllExclusive(key))
       waits.holderChanged(key, request.startTs);
@@ -155,7 +155,7 @@ export class LeaderRangeLocks {
   }
 
   /** Returns the first obstacle in key order, apart from the locks of large transactions. */
-  #obstacleOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Obstacle | undefined {
+  #blockerOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Blocker | undefined {
     const { table, waits } = this.#parts;
     for (const wanted of locks) {
       const held = this.#parts.locks.firstOfOthers(wanted.range, startTs);
@@ -172,19 +172,19 @@ export class LeaderRangeLocks {
     return this.#parts.table.covers(key, startTs) || this.#parts.locks.get(key)?.startTs === startTs;
   }
 
-  #mayMeetStored({ locks, startTs }: RangeLockRequest): boolean {
+  #mayHitStoredLock({ locks, startTs }: RangeLockRequest): boolean {
     const { stored } = this.#parts.locks;
     return stored.size > 0 && locks.some(({ range }) => stored.mayHoldIn(range, startTs));
   }
 
   /** Searches the locks of large transactions. The caller drops the guard, which keeps new ones out meanwhile. */
-  async #storedObstacle(
+  async #storedBlocker(
     request: RangeLockRequest,
-  ): Promise<{ readonly guard: RangeHolder; readonly obstacle: Obstacle | undefined }> {
+  ): Promise<{ readonly guard: RangeHolder; readonly obstacle: Blocker | undefined }> {
     const { locks, read } = this.#parts;
     const guard = this.#guard(request.startTs, request.locks);
     try {
-      let obstacle: Obstacle | undefined;
+      let obstacle: Blocker | undefined;
       for (const { range } of request.locks) {
         const found = await locks.stored.firstOfOthers(read, range, request.startTs);
         obstacle = found && { ...found, holderTs: found.lock.startTs };
@@ -297,7 +297,7 @@ function modeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'write' 
 }
 
 /** Prefers `a` if both are on the same key. */
-function earlier(a: Obstacle | undefined, b: Obstacle | undefined): Obstacle | undefined {
+function earlier(a: Blocker | undefined, b: Blocker | undefined): Blocker | undefined {
   return a === undefined || (b !== undefined && b.key < a.key) ? b : a;
 }
 

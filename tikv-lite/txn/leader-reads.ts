@@ -85,7 +85,7 @@ export class LeaderReads
     const reader = this.#read();
     const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
     if (lock !== undefined && blocksRead(lock, key, at.ts, bypass)) return this.#lockedGet(key, lock, at, bypass);
-    return this.#noted(key, this.#stillHere(readValue(reader, key, at)));
+    return this.#recordRead(key, this.#recheckRegion(readValue(reader, key, at)));
   }
 
   batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<BatchRead> {
@@ -98,7 +98,7 @@ export class LeaderReads
       else if (isPromise(value) && this.#read().isSlow === true) bytes += FETCHED_BYTES;
       values.push(value);
     }
-    if (values.every(isHere)) return batchOf(keys, values);
+    if (values.every(isResolved)) return batchOf(keys, values);
     return Promise.all(values.map((value) => Promise.resolve(value))).then((found) => batchOf(keys, found));
   }
 
@@ -107,7 +107,7 @@ export class LeaderReads
     const reader = this.#read();
     const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
     if (lock !== undefined && blocksLatest(key, lock)) return this.#lockedLatest(key, lock);
-    return this.#noted(key, this.#stillHere(readNewest(reader, key)));
+    return this.#recordRead(key, this.#recheckRegion(readNewest(reader, key)));
   }
 
   scan(
@@ -121,13 +121,13 @@ export class LeaderReads
     checkRange(this.#kv, range);
     const reader = this.#read();
     if (!this.#locks.hasWritten)
-      return this.#notedPage(range, this.#stillHere(readPage(reader, range, at, limit, reverse)));
-    return this.#notedPage(range, this.#scanAmongLocks(range, at, limit, reverse, bypass));
+      return this.#recordPageRead(range, this.#recheckRegion(readPage(reader, range, at, limit, reverse)));
+    return this.#recordPageRead(range, this.#scanAmongLocks(range, at, limit, reverse, bypass));
   }
 
   scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
     const reader = this.#readUnlessLocked(ranges, at);
-    return reader && this.#notedPairs(scanCached(reader, ranges, at, limit));
+    return reader && this.#recordPairsRead(scanCached(reader, ranges, at, limit));
   }
 
   packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined {
@@ -149,7 +149,7 @@ export class LeaderReads
     checkKeys(this.#kv, keys);
     const reader = this.#read();
     if (this.#locks.hasWritten && keys.some((key) => this.#locks.mayBlockKey(key, at.ts))) return undefined;
-    return this.#notedPairs(getCached(reader, keys, at));
+    return this.#recordPairsRead(getCached(reader, keys, at));
   }
 
   /** Returns whether everything that will ever be committed in the range at or below `ts` is applied. */
@@ -174,7 +174,7 @@ export class LeaderReads
     const page = this.#locks.hasWritten
       ? this.#packedUpToLock(range, at, limit, bypass)
       : readPackedPage(reader, range, at, limit);
-    return chain(this.#stillHere(page), (found) => {
+    return chain(this.#recheckRegion(page), (found) => {
       if (found !== undefined) this.#kv.noteRead?.(range.start, found.rows.count, found.rows.size);
       return found;
     });
@@ -211,7 +211,7 @@ export class LeaderReads
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead> {
     const stored = this.#locks.stored.firstBlocking(() => this.#read(), range, at.ts, bypass, reverse);
-    return chain(this.#stillHere(stored), (far) => this.#scanUpTo(far, range, at, limit, reverse, bypass));
+    return chain(this.#recheckRegion(stored), (far) => this.#scanUpTo(far, range, at, limit, reverse, bypass));
   }
 
   /** `stored` is the first blocking lock of a large transaction. A lock in the lock table may come before it. */
@@ -225,9 +225,9 @@ export class LeaderReads
   ): ValueOrPromise<ScanPage | LockedRead> {
     const other = this.#locks.firstBlocking(range, at.ts, bypass, reverse);
     const found = other === undefined || (stored && stored.key < other.key !== reverse) ? stored : other;
-    if (found === undefined) return this.#stillHere(readPage(this.#read(), range, at, limit, reverse));
+    if (found === undefined) return this.#recheckRegion(readPage(this.#read(), range, at, limit, reverse));
     const { key, lock } = found;
-    const clearPage = this.#stillHere(readBeforeLock(key, this.#read(), range, at, limit, reverse));
+    const clearPage = this.#recheckRegion(readBeforeLock(key, this.#read(), range, at, limit, reverse));
     return chain(clearPage, (page): ValueOrPromise<ScanPage | LockedRead> => {
       if (page !== undefined) return page;
       if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
@@ -268,27 +268,30 @@ export class LeaderReads
 
   // Records the read in the region's flow statistics, for load balancing.
 
-  #noted<R extends Uint8Array | undefined>(key: Key, result: ValueOrPromise<R>): ValueOrPromise<R> {
-    if (isPromise(result)) return result.then((value) => this.#noted(key, value));
+  #recordRead<R extends Uint8Array | undefined>(key: Key, result: ValueOrPromise<R>): ValueOrPromise<R> {
+    if (isPromise(result)) return result.then((value) => this.#recordRead(key, value));
     this.#kv.noteRead?.(key, 1, result?.length ?? 0);
     return result;
   }
 
-  #notedPage(range: KeyRange, result: ValueOrPromise<ScanPage | LockedRead>): ValueOrPromise<ScanPage | LockedRead> {
+  #recordPageRead(
+    range: KeyRange,
+    result: ValueOrPromise<ScanPage | LockedRead>,
+  ): ValueOrPromise<ScanPage | LockedRead> {
     return chain(result, (page) => {
       if (!(page instanceof LockedRead)) this.#kv.noteRead?.(range.start, page.pairs.length, bytesOfPairs(page.pairs));
       return page;
     });
   }
 
-  #notedPairs(pairs: readonly KvPair[] | undefined): readonly KvPair[] | undefined {
+  #recordPairsRead(pairs: readonly KvPair[] | undefined): readonly KvPair[] | undefined {
     const first = pairs?.[0];
     if (pairs !== undefined && first !== undefined) this.#kv.noteRead?.(first.key, pairs.length, bytesOfPairs(pairs));
     return pairs;
   }
 
   /** An asynchronous result is valid only if this store still leads the region and its range is unchanged. */
-  #stillHere<R>(result: ValueOrPromise<R>): ValueOrPromise<R> {
+  #recheckRegion<R>(result: ValueOrPromise<R>): ValueOrPromise<R> {
     if (!isPromise(result)) return result;
     const { version } = this.#kv.epoch;
     return result.then((value) => {
@@ -299,7 +302,7 @@ export class LeaderReads
   }
 }
 
-function isHere<T>(value: ValueOrPromise<T>): value is T {
+function isResolved<T>(value: ValueOrPromise<T>): value is T {
   return !isPromise(value);
 }
 

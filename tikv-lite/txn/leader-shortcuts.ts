@@ -3,7 +3,7 @@
 import type { Key, KeyRange, KvPair, TableId, Ts } from '../../base/index.ts';
 import { type FixedWidthPairs, recordRange } from '../../engine/index.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
-import { ingestEven } from '../mvcc/commands/ingest.ts';
+import { ingestFixedWidth } from '../mvcc/commands/ingest.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { LargeCommits } from './large-commits.ts';
 import type { LeaderReads } from './leader-reads.ts';
@@ -60,7 +60,7 @@ export class LeaderShortcuts implements RegionShortcuts {
   }
 
   ingestEven(pairs: FixedWidthPairs): Promise<boolean> {
-    return this.#parts.writes.commandBetween(pairs.first, pairs.last, (reader) => ingestEven(reader, pairs));
+    return this.#parts.writes.commandBetween(pairs.first, pairs.last, (reader) => ingestFixedWidth(reader, pairs));
   }
 
   commitLarge(request: LargeCommitRequest): Promise<Ts | undefined> {

@@ -318,7 +318,7 @@ export class LeaderWrites implements CommitTarget {
       (error: unknown) => {
         ended?.();
         hooks?.undo(isUndetermined(error));
-        this.#doubt(error);
+        this.#onUndetermined(error);
         this.#settled();
         this.release(ticket);
         throw error;
@@ -374,7 +374,7 @@ export class LeaderWrites implements CommitTarget {
     if (ticket.epochVersion !== kv.epoch.version) throw epochNotMatch(kv);
   }
 
-  #doubt(error: unknown): void {
+  #onUndetermined(error: unknown): void {
     if (error instanceof RegionError && error.kind === 'store-failed') this.#parts.storeFailed(error);
     else if (isUndetermined(error)) this.#parts.outcomeLost();
   }

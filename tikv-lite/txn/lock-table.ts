@@ -25,10 +25,10 @@ const MANY_KEYS = 32;
 
 export class LockTable implements LockView {
   readonly #written: KeyTree<Lock> = newKeyTree<Lock>();
-  readonly #guarded = new OnePhaseLocks();
+  readonly #onePhase = new OnePhaseLocks();
   readonly #pessimistic = new PessimisticLocks();
   /** The prewrites of large transactions that are not applied yet, and so are not in `stored`. */
-  readonly #arriving = new Set<LargePrewrite>();
+  readonly #largePrewrites = new Set<LargePrewrite>();
   readonly stored: StoredLocks;
 
   constructor(stored = new StoredLocks()) {
@@ -37,7 +37,7 @@ export class LockTable implements LockView {
 
   /** A large transaction counts once. */
   get size(): number {
-    return this.#written.size + this.#guarded.size + this.#pessimistic.size + this.stored.size;
+    return this.#written.size + this.#onePhase.size + this.#pessimistic.size + this.stored.size;
   }
 
   /** Ignores the locks in `stored`. */
@@ -48,17 +48,17 @@ export class LockTable implements LockView {
   /** The prewrite lock or guard on the key. */
   written(key: Key): Lock | undefined {
     const lock = this.#written.size === 0 ? undefined : this.#written.get(key);
-    return lock === undefined && !this.#guarded.areNone ? this.#guarded.get(key) : lock;
+    return lock === undefined && !this.#onePhase.areNone ? this.#onePhase.get(key) : lock;
   }
 
   /** Puts the guard of a one-phase commit on its keys. */
   guard(keys: readonly Key[], guard: Lock): void {
-    if (keys.length >= MANY_KEYS) this.#guarded.add(keys, guard);
+    if (keys.length >= MANY_KEYS) this.#onePhase.add(keys, guard);
     else for (const key of keys) this.publish(key, guard);
   }
 
   unguard(keys: readonly Key[], startTs: Ts): void {
-    if (keys.length >= MANY_KEYS) this.#guarded.remove(startTs);
+    if (keys.length >= MANY_KEYS) this.#onePhase.remove(startTs);
     else for (const key of keys) this.withdraw(key);
   }
 
@@ -102,7 +102,7 @@ export class LockTable implements LockView {
   }
 
   get hasWritten(): boolean {
-    return this.#written.size > 0 || !this.#guarded.areNone || this.stored.size > 0;
+    return this.#written.size > 0 || !this.#onePhase.areNone || this.stored.size > 0;
   }
 
   /** Returns whether a lock could block a read of the range at `ts`. */
@@ -119,8 +119,8 @@ export class LockTable implements LockView {
   /** Returns the first lock in the range, in scan order, that blocks a read at `ts`. */
   firstBlocking(range: KeyRange, ts: Ts, bypass: ReadonlySet<Ts> | undefined, reverse: boolean): LockedKey | undefined {
     const lock = this.#firstWritten(range, ts, bypass, reverse);
-    if (this.#guarded.areNone) return lock;
-    const guard = this.#guarded.firstBlocking(range, ts, bypass, reverse);
+    if (this.#onePhase.areNone) return lock;
+    const guard = this.#onePhase.firstBlocking(range, ts, bypass, reverse);
     return guard === undefined || (lock !== undefined && lock.key < guard.key !== reverse) ? lock : guard;
   }
 
@@ -138,8 +138,8 @@ export class LockTable implements LockView {
 
   /** Makes the keys of a large transaction's prewrite visible to range locks until the returned function is called. */
   arrive(prewrite: LargePrewrite): () => void {
-    this.#arriving.add(prewrite);
-    return () => this.#arriving.delete(prewrite);
+    this.#largePrewrites.add(prewrite);
+    return () => this.#largePrewrites.delete(prewrite);
   }
 
   /** Returns the first lock of any kind in the range that is not of `ownTs`. Ignores the locks in `stored`. */
@@ -166,8 +166,8 @@ export class LockTable implements LockView {
     const consider = (key: Key, lock: Lock): void => {
       if (lock.startTs !== ownTs && (first === undefined || key < first.key)) first = { key, lock };
     };
-    if (!this.#guarded.areNone) for (const [key, lock] of this.#guarded.entries(range, 1)) consider(key, lock);
-    for (const { keys, lock } of this.#arriving)
+    if (!this.#onePhase.areNone) for (const [key, lock] of this.#onePhase.entries(range, 1)) consider(key, lock);
+    for (const { keys, lock } of this.#largePrewrites)
       for (const key of keys) if (rangeContains(range, key)) consider(key, lock);
     return first;
   }
@@ -188,7 +188,7 @@ export class LockTable implements LockView {
       if (wants(lock)) found.push(lockInfo(key, lock));
       return found.length >= limit ? { break: true } : undefined;
     });
-    for (const [key, lock] of this.#guarded.entries(range, limit)) if (wants(lock)) found.push(lockInfo(key, lock));
+    for (const [key, lock] of this.#onePhase.entries(range, limit)) if (wants(lock)) found.push(lockInfo(key, lock));
     const end = range.end ?? ABOVE_ALL_KEYS;
     for (const [key, lock] of areWritten === true ? [] : this.#pessimistic.entries()) {
       if (key >= range.start && key < end && wants(lock)) found.push(lockInfo(key, lock));
@@ -200,7 +200,7 @@ export class LockTable implements LockView {
   /** Yields the prewrite locks and guards. A shared guard is yielded once. */
   *writtenEntries(): IterableIterator<readonly [Key, Lock]> {
     if (this.#written.size > 0) yield* this.#written.entries();
-    yield* this.#guarded.commits();
+    yield* this.#onePhase.commits();
   }
 
   pessimisticEntries(): IterableIterator<readonly [Key, Lock]> {
@@ -213,7 +213,7 @@ export class LockTable implements LockView {
     const outside = [...this.#pessimistic.entries()].filter(([key]) => isOutside(key));
     for (const [key] of outside) this.#pessimistic.delete(key);
     for (const key of [...this.#written.keys()].filter(isOutside)) this.#written.delete(key);
-    this.#guarded.retain(range);
+    this.#onePhase.retain(range);
     this.stored.retain(range);
     return outside;
   }
@@ -225,14 +225,14 @@ export class LockTable implements LockView {
   /** Drops everything except the pessimistic locks that exist only in memory. */
   clearRecorded(): void {
     this.#written.clear();
-    this.#guarded.clear();
+    this.#onePhase.clear();
     this.stored.clear();
     for (const [key, lock] of this.#pessimistic.entries()) if (lock.isPersisted === true) this.#pessimistic.delete(key);
   }
 
   clear(): void {
     this.#written.clear();
-    this.#guarded.clear();
+    this.#onePhase.clear();
     this.stored.clear();
     this.#pessimistic.clear();
   }

@@ -18,7 +18,7 @@ const MAX_WAITING = 65_536;
 /** A waiting request returns after at most this time, so that the client can check the holder's status (TiKV: 1 s). */
 export const MAX_WAIT_MS = 1000;
 /** How long a waiter keeps its place without a request. */
-const KEPT_PLACE_MS = 1000;
+const RESERVED_POSITION_MS = 1000;
 /** A deadlock through yet another holder of a shared lock is detected once enough of these have finished. */
 const MAX_OTHER_HOLDERS = 64;
 
@@ -52,7 +52,7 @@ export interface WaitOptions {
 }
 
 /** A waiter between two requests. */
-interface KeptPlace {
+interface ReservedPosition {
   readonly key: Key;
   readonly waiter: Waiter;
   /** Its turn has come in the meantime. */
@@ -87,7 +87,7 @@ export class LockWaits {
   readonly #maxWaiting: number;
   readonly #queues = new Map<Key, Waiter[]>();
   /** By start_ts. A transaction waits for one key at a time. */
-  readonly #kept = new Map<Ts, KeptPlace>();
+  readonly #reservedPositions = new Map<Ts, ReservedPosition>();
   #waiting = 0;
 
   constructor(timers: Timers, concurrency: ConcurrencyManager, maxWaiting = MAX_WAITING) {
@@ -120,7 +120,7 @@ export class LockWaits {
   wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number, options: WaitOptions = {}): Promise<WaitOutcome> {
     const { range, keepsPlace = false } = options;
     this.#concurrency.deferredCommits?.flush();
-    const before = this.#takePlace(key, startTs, holderTs);
+    const before = this.#takePosition(key, startTs, holderTs);
     if (this.#waiting >= this.#maxWaiting) return Promise.resolve(FULL);
     const { deadlocks } = this.#concurrency;
     // The detector keeps one edge for each waiter and key, so each further holder needs a key of its own.
@@ -145,13 +145,15 @@ export class LockWaits {
       this.#report(key, waiter);
       if (before !== undefined) this.#leave(key, before.waiter, TIMEOUT, waiter);
       waiter.timer = this.#timers.after(timeoutMs, () =>
-        keepsPlace && waiter.holderTs !== NO_TS ? this.#keepPlace(key, waiter) : this.#leave(key, waiter, TIMEOUT),
+        keepsPlace && waiter.holderTs !== NO_TS
+          ? this.#reservePosition(key, waiter)
+          : this.#leave(key, waiter, TIMEOUT),
       );
     });
   }
 
   keepsPlaceOf(startTs: Ts): boolean {
-    return this.#kept.size > 0 && this.#kept.has(startTs);
+    return this.#reservedPositions.size > 0 && this.#reservedPositions.has(startTs);
   }
 
   /**
@@ -159,7 +161,7 @@ export class LockWaits {
    * again. If the waiter was woken in the meantime, `request` gets what it had waited for.
    */
   async resume<T>(startTs: Ts, request: (awaited: Awaited | undefined) => ValueOrPromise<T>): Promise<T> {
-    const place = this.#kept.get(startTs);
+    const place = this.#reservedPositions.get(startTs);
     try {
       return await request(place?.isWoken === true ? { key: place.key, holderTs: place.waiter.holderTs } : undefined);
     } finally {
@@ -167,26 +169,26 @@ export class LockWaits {
     }
   }
 
-  #keepPlace(key: Key, waiter: Waiter): void {
-    const other = this.#kept.get(waiter.startTs);
+  #reservePosition(key: Key, waiter: Waiter): void {
+    const other = this.#reservedPositions.get(waiter.startTs);
     if (other !== undefined) this.#giveUp(other);
-    const place: KeptPlace = { key, waiter, isWoken: false };
-    this.#kept.set(waiter.startTs, place);
-    waiter.timer = this.#timers.after(KEPT_PLACE_MS, () => this.#giveUp(place));
+    const place: ReservedPosition = { key, waiter, isWoken: false };
+    this.#reservedPositions.set(waiter.startTs, place);
+    waiter.timer = this.#timers.after(RESERVED_POSITION_MS, () => this.#giveUp(place));
     waiter.finish(TIMEOUT);
   }
 
   /** Returns the transaction's kept place if it is for the same key and holder. Any other is given up. */
-  #takePlace(key: Key, startTs: Ts, holderTs: Ts): KeptPlace | undefined {
-    const place = this.#kept.get(startTs);
+  #takePosition(key: Key, startTs: Ts, holderTs: Ts): ReservedPosition | undefined {
+    const place = this.#reservedPositions.get(startTs);
     if (place === undefined || (place.key === key && place.waiter.holderTs === holderTs)) return place;
     this.#giveUp(place);
     return undefined;
   }
 
-  #giveUp(place: KeptPlace): void {
+  #giveUp(place: ReservedPosition): void {
     const { key, waiter, isWoken } = place;
-    if (this.#kept.get(waiter.startTs) !== place) return;
+    if (this.#reservedPositions.get(waiter.startTs) !== place) return;
     this.#leave(key, waiter, TIMEOUT);
     if (isWoken) this.wakeNextOf(key, waiter.holderTs);
   }
@@ -200,7 +202,7 @@ export class LockWaits {
   /** Like `wake`, for a holder that goes on without the lock. No kept place may still count as waiting for it. */
   released(key: Key): void {
     for (const waiter of this.#queues.get(key) ?? [])
-      if (this.#kept.get(waiter.startTs)?.waiter === waiter) this.#removeEdges(key, waiter);
+      if (this.#reservedPositions.get(waiter.startTs)?.waiter === waiter) this.#removeEdges(key, waiter);
     this.wake(key);
   }
 
@@ -220,7 +222,7 @@ export class LockWaits {
   }
 
   #wakeUp(key: Key, waiter: Waiter): void {
-    const place = this.#kept.get(waiter.startTs);
+    const place = this.#reservedPositions.get(waiter.startTs);
     if (place?.waiter !== waiter) this.#leave(key, waiter, { kind: 'woken', holderTs: waiter.holderTs });
     else place.isWoken = true;
   }
@@ -247,11 +249,11 @@ export class LockWaits {
   /** Updates the wait-for graph after another transaction has taken the lock. */
   holderChanged(key: Key, holderTs: Ts): void {
     if (this.#queues.size === 0) return;
-    const own = this.#kept.get(holderTs);
+    const own = this.#reservedPositions.get(holderTs);
     if (own?.key === key) this.#leave(key, own.waiter, TIMEOUT);
     for (const waiter of this.#queues.get(key) ?? []) {
       // The turn of a waiter between two requests is over, and it waits for the new holder like the others.
-      const place = this.#kept.get(waiter.startTs);
+      const place = this.#reservedPositions.get(waiter.startTs);
       if (place?.waiter === waiter) place.isWoken = false;
       this.#concurrency.deadlocks.wait(waiter.startTs, holderTs, key);
       if (waiter.holderTs === holderTs) continue;
@@ -306,7 +308,7 @@ export class LockWaits {
     if (queue.length === 0) this.#queues.delete(key);
     this.#waiting--;
     waiter.timer?.cancel();
-    if (this.#kept.get(waiter.startTs)?.waiter === waiter) this.#kept.delete(waiter.startTs);
+    if (this.#reservedPositions.get(waiter.startTs)?.waiter === waiter) this.#reservedPositions.delete(waiter.startTs);
     this.#removeEdges(key, waiter, successor);
     waiter.finish(outcome);
   }

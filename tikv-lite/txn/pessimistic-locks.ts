@@ -5,7 +5,7 @@ import type { Lock } from '../mvcc/lock.ts';
 import { KeyList } from './key-list.ts';
 
 /** A list is rebuilt when it has this many more released keys than held ones. */
-const MAX_SURPLUS = 1024;
+const MAX_STALE_KEYS = 1024;
 
 interface Holder {
   /** Released keys stay in the list. */
@@ -29,8 +29,8 @@ export class PessimisticLocks {
     const { startTs } = lock;
     const before = this.#byKey.get(key);
     if (before?.startTs !== startTs) {
-      if (before !== undefined) this.#countOut(before.startTs);
-      this.#countIn(key, startTs);
+      if (before !== undefined) this.#removeFromHolder(before.startTs);
+      this.#addToHolder(key, startTs);
     }
     this.#byKey.set(key, lock);
   }
@@ -39,14 +39,14 @@ export class PessimisticLocks {
     const lock = this.#byKey.get(key);
     if (lock === undefined) return;
     this.#byKey.delete(key);
-    this.#countOut(lock.startTs);
+    this.#removeFromHolder(lock.startTs);
   }
 
   /** Deletes the locks on keys on which no other transaction than `startTs` has one. */
   deleteOwn(keys: readonly Key[], startTs: Ts): void {
     let deleted = 0;
     for (const key of keys) if (this.#byKey.delete(key)) deleted++;
-    this.#countOut(startTs, deleted);
+    this.#removeFromHolder(startTs, deleted);
   }
 
   clear(): void {
@@ -71,12 +71,12 @@ export class PessimisticLocks {
     return this.#byKey.get(key)?.startTs === startTs;
   }
 
-  #countIn(key: Key, startTs: Ts): void {
+  #addToHolder(key: Key, startTs: Ts): void {
     let holder = this.#holders.get(startTs);
     if (holder === undefined) {
       holder = { keys: new KeyList(), count: 0 };
       this.#holders.set(startTs, holder);
-    } else if (holder.keys.length > 2 * holder.count + MAX_SURPLUS) {
+    } else if (holder.keys.length > 2 * holder.count + MAX_STALE_KEYS) {
       const listed = new Set(holder.keys.keys());
       holder.keys = new KeyList();
       for (const other of listed) if (this.#isHeld(other, startTs)) holder.keys.add(other);
@@ -85,7 +85,7 @@ export class PessimisticLocks {
     holder.count++;
   }
 
-  #countOut(startTs: Ts, locks = 1): void {
+  #removeFromHolder(startTs: Ts, locks = 1): void {
     const holder = this.#holders.get(startTs);
     if (holder === undefined) return;
     holder.count -= locks;

@@ -22,17 +22,17 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LockWaits } from './lock-waits.ts';
 import {
+  decodeIdleChecks,
   decodeRangeLocks,
-  decodeSilence,
+  encodeIdleChecks,
   encodeRangeLocks,
-  encodeSilence,
   type RangeLockRecord,
 } from './range-lock-records.ts';
 import { RangeHolder, type RangeLockTable } from './range-lock-table.ts';
 
 const CHECK_MS = 500;
 /** Locks expire after 20 seconds without a heartbeat. Checks are counted, so that a stalled store expires nothing. */
-const MAX_QUIET_CHECKS = 40;
+const MAX_IDLE_CHECKS = 40;
 /** The number of locks or intents in one record, and of records in one page of the load. */
 const RECORD_ENTRIES = 256;
 const LOAD_PAGE = 64;
@@ -88,7 +88,7 @@ export class RangeLockLifetime {
     await Promise.all([
       deleted,
       this.persist(holder, { locks, intents }),
-      this.#putRecord(holder, encodeSilence(startTs, first, quietChecks, records.length)),
+      this.#putRecord(holder, encodeIdleChecks(startTs, first, quietChecks, records.length)),
     ]);
   }
 
@@ -112,7 +112,7 @@ export class RangeLockLifetime {
       const page = await kv.read().scan(range, LOAD_PAGE, false);
       for (const pair of page) {
         const holder = this.#loadRecord(pair);
-        const silence = Math.min(silences.get(holder) ?? Infinity, decodeSilence(pair) ?? Infinity);
+        const silence = Math.min(silences.get(holder) ?? Infinity, decodeIdleChecks(pair) ?? Infinity);
         if (silence !== Infinity) silences.set(holder, silence);
         holder.quietChecks = silences.get(holder) ?? 0;
         this.#checkLater();
@@ -192,13 +192,13 @@ export class RangeLockLifetime {
     this.#nextCheck = undefined;
     for (const holder of this.#parts.table.holders()) {
       if (holder.quietChecks === undefined) continue;
-      if (++holder.quietChecks > MAX_QUIET_CHECKS || this.#isOver(holder.startTs)) this.drop(holder);
+      if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs)) this.drop(holder);
       else this.#checkLater();
     }
   }
 
   /** A holder without locks is left when the records of a finished transaction were loaded. */
-  #isOver(startTs: Ts): boolean {
+  #hasTransactionEnded(startTs: Ts): boolean {
     const { table, concurrency } = this.#parts;
     const holder = table.holder(startTs);
     return (holder?.locks.length === 0 && holder.intents.length === 0) || concurrency.isAbandoned(startTs);

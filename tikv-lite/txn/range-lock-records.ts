@@ -15,9 +15,9 @@ import { rangeLockKey, versionedTs } from '../mvcc/keys.ts';
 import { RANGE_LOCK_MODES, type RangeLock } from '../mvcc/range-lock.ts';
 
 const LOCKS = 1;
-const SILENCE = 2;
+const IDLE_RECORD = 2;
 /** The newest format of a record. */
-export const FORMAT = SILENCE;
+export const FORMAT = IDLE_RECORD;
 const INTENT = 0xff;
 
 export interface RangeLockRecord {
@@ -43,13 +43,13 @@ export function encodeRangeLocks({ startTs, locks, intents }: RangeLockRecord, n
 }
 
 /** `key` must be one that the transaction holds in the region. */
-export function encodeSilence(startTs: Ts, key: Key, quietChecks: number, number: number): KvPair {
-  return { key: rangeLockKey(key, number, startTs), value: Uint8Array.of(SILENCE, quietChecks) };
+export function encodeIdleChecks(startTs: Ts, key: Key, quietChecks: number, number: number): KvPair {
+  return { key: rangeLockKey(key, number, startTs), value: Uint8Array.of(IDLE_RECORD, quietChecks) };
 }
 
 /** Returns the number of checks of a silence record, and undefined for any other record. */
-export function decodeSilence({ value }: KvPair): number | undefined {
-  return value[0] === SILENCE ? value[1] : undefined;
+export function decodeIdleChecks({ value }: KvPair): number | undefined {
+  return value[0] === IDLE_RECORD ? value[1] : undefined;
 }
 
 /** A record of an unknown format has no locks. Their transaction then finds out at its commit whether that mattered. */

@@ -8,7 +8,7 @@
 
 import { type Key, type KeyRange, LruCache, MIN_KEY, NO_TS, type Ts } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
-import type { Growth } from '../mvcc/changes.ts';
+import type { RecordCountDelta } from '../mvcc/changes.ts';
 import type { RecordCount } from './region-service.ts';
 
 /** Beyond this limit the least recently used table is evicted and must be counted again. */
@@ -50,7 +50,7 @@ export class RecordCounts {
     return { kind: 'wanted', tell };
   }
 
-  applied(growths: readonly Growth[]): void {
+  applied(growths: readonly RecordCountDelta[]): void {
     for (const { prefix, commitTs, records } of growths) {
       const tally = this.#tallies.entries.get(prefix);
       if (tally === undefined) continue;

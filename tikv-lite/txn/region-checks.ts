@@ -49,7 +49,7 @@ export function notServing(kv: RegionKv): RegionError {
 }
 
 /** The error for full lock wait queues. */
-export function tooManyWait(kv: RegionKv): RegionError {
+export function tooManyWaitersError(kv: RegionKv): RegionError {
   return refused('server-is-busy', kv, 'too many requests wait for locks', { backOffMs: BUSY_MS });
 }
 

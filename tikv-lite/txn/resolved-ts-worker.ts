@@ -48,7 +48,7 @@ const DEFAULT_INTERVAL_MS = 1000;
 /** Without stale reads, the interval is this many times as long. */
 const IDLE_INTERVALS = 10;
 /** The maximum number of regions in one message. */
-const MAX_CLAIMS = 4096;
+const MAX_CHECKED_REGIONS = 4096;
 /** The number of rounds for which a store with an outstanding request is skipped. */
 const MAX_SILENT_ROUNDS = 3;
 
@@ -61,7 +61,7 @@ interface Candidate {
   isProved: boolean;
 }
 
-interface Proved {
+interface ConfirmedState {
   readonly version: number;
   readonly term: number;
   readonly state: ReadState;
@@ -70,21 +70,21 @@ interface Proved {
 export class ResolvedTsWorker {
   readonly #options: ResolvedTsOptions;
   /** Read states that are confirmed but not yet sent. A change of the region's range invalidates them. */
-  #proved = new Map<RegionId, Proved>();
+  #confirmed = new Map<RegionId, ConfirmedState>();
   /** Stores with an outstanding request, and the number of rounds since it was sent. */
-  readonly #silent = new Map<StoreId, number>();
-  readonly #rounds: PeriodicTask;
+  readonly #unansweredRounds = new Map<StoreId, number>();
+  readonly #periodicTask: PeriodicTask;
 
   constructor(options: ResolvedTsOptions) {
     this.#options = options;
-    this.#rounds = new PeriodicTask({
+    this.#periodicTask = new PeriodicTask({
       timers: options.timers,
       intervalMs: () => (options.safe.hasStaleReads ? this.#intervalMs : this.#intervalMs * IDLE_INTERVALS),
       round: () => this.#begin(),
       failed: (error) =>
         options.logger?.debug({ error: String(error) }, 'failed to advance the resolved ts; will retry'),
     });
-    this.#rounds.start();
+    this.#periodicTask.start();
   }
 
   get #intervalMs(): number {
@@ -92,7 +92,7 @@ export class ResolvedTsWorker {
   }
 
   close(): void {
-    this.#rounds.close();
+    this.#periodicTask.close();
   }
 
   /** Resolves once the requests are sent. */
@@ -100,7 +100,7 @@ export class ResolvedTsWorker {
     this.#options.safe.noteRound();
     if (this.#options.host.regions.length === 0) return;
     const freshTs = await this.#options.oracle.getTs();
-    if (this.#rounds.isClosed) return;
+    if (this.#periodicTask.isClosed) return;
     this.#askStores(this.#candidates(freshTs));
   }
 
@@ -109,7 +109,7 @@ export class ResolvedTsWorker {
     const freshTs = await this.#options.oracle.getTs();
     const candidates: Candidate[] = [];
     for (const regionId of regionIds) {
-      const candidate = this.#rounds.isClosed ? undefined : this.#candidate(regionId, freshTs, undefined);
+      const candidate = this.#periodicTask.isClosed ? undefined : this.#candidate(regionId, freshTs, undefined);
       if (candidate !== undefined) candidates.push(candidate);
     }
     this.#askStores(candidates);
@@ -125,12 +125,12 @@ export class ResolvedTsWorker {
         else group.push(candidate);
       }
     }
-    for (const [storeId, group] of byStore) this.#ask(storeId, group);
+    for (const [storeId, group] of byStore) this.#checkLeader(storeId, group);
   }
 
   #candidates(freshTs: Ts): readonly Candidate[] {
-    const proved = this.#proved;
-    this.#proved = new Map();
+    const proved = this.#confirmed;
+    this.#confirmed = new Map();
     const candidates: Candidate[] = [];
     for (const { regionId } of this.#options.host.regions) {
       const candidate = this.#candidate(regionId, freshTs, proved.get(regionId));
@@ -142,7 +142,7 @@ export class ResolvedTsWorker {
   /**
    * Returns undefined if the region is not led here or does not serve yet. `before` is its confirmed but unsent state.
    */
-  #candidate(regionId: RegionId, freshTs: Ts, before: Proved | undefined): Candidate | undefined {
+  #candidate(regionId: RegionId, freshTs: Ts, before: ConfirmedState | undefined): Candidate | undefined {
     const { host, store, safe } = this.#options;
     const replica = store.region(regionId);
     if (replica === undefined || !replica.isLeader || replica.isMerging) return undefined;
@@ -156,23 +156,23 @@ export class ResolvedTsWorker {
     return { replica, claim, state, agreeing: new Set(), isProved: hasLease };
   }
 
-  #ask(storeId: StoreId, candidates: readonly Candidate[]): void {
-    const silentRounds = this.#silent.get(storeId);
+  #checkLeader(storeId: StoreId, candidates: readonly Candidate[]): void {
+    const silentRounds = this.#unansweredRounds.get(storeId);
     if (silentRounds !== undefined && silentRounds < MAX_SILENT_ROUNDS) {
-      this.#silent.set(storeId, silentRounds + 1);
+      this.#unansweredRounds.set(storeId, silentRounds + 1);
       return;
     }
-    this.#silent.set(storeId, 0);
-    for (let at = 0; at < candidates.length; at += MAX_CLAIMS) {
-      const part = candidates.slice(at, at + MAX_CLAIMS);
+    this.#unansweredRounds.set(storeId, 0);
+    for (let at = 0; at < candidates.length; at += MAX_CHECKED_REGIONS) {
+      const part = candidates.slice(at, at + MAX_CHECKED_REGIONS);
       const claims = part.map(({ claim }) => claim);
       this.#options.client.checkLeaders(storeId, claims).then(
         ({ agreed, hasStaleReads }) => {
-          if (hasStaleReads) this.#rounds.wake(this.#intervalMs);
+          if (hasStaleReads) this.#periodicTask.wake(this.#intervalMs);
           this.#answered(storeId, part, new Set(agreed));
         },
         (error: unknown) => {
-          this.#silent.delete(storeId);
+          this.#unansweredRounds.delete(storeId);
           this.#options.logger?.debug(
             { storeId, error: String(error) },
             'CheckLeader request to a store failed; will retry',
@@ -183,15 +183,15 @@ export class ResolvedTsWorker {
   }
 
   #answered(storeId: StoreId, candidates: readonly Candidate[], agreed: ReadonlySet<RegionId>): void {
-    this.#silent.delete(storeId);
+    this.#unansweredRounds.delete(storeId);
     for (const candidate of candidates) {
       if (candidate.isProved || !agreed.has(candidate.claim.regionId)) continue;
       candidate.agreeing.add(storeId);
-      if (this.#isStillLed(candidate)) this.#prove(candidate);
+      if (this.#isStillLeader(candidate)) this.#confirm(candidate);
     }
   }
 
-  #isStillLed({ replica, claim, agreeing }: Candidate): boolean {
+  #isStillLeader({ replica, claim, agreeing }: Candidate): boolean {
     const { epoch, term, regionId } = claim;
     if (this.#options.store.region(regionId) !== replica || !replica.isLeader || replica.term !== term) return false;
     if (replica.epoch.version !== epoch.version || replica.epoch.confVer !== epoch.confVer) return false;
@@ -199,13 +199,13 @@ export class ResolvedTsWorker {
     return isQuorum(replica.region, agrees);
   }
 
-  #prove(candidate: Candidate): void {
+  #confirm(candidate: Candidate): void {
     const { replica, claim, state } = candidate;
     candidate.isProved = true;
     this.#options.safe.note(replica, state);
     this.#options.proved?.();
-    const known = this.#proved.get(claim.regionId);
+    const known = this.#confirmed.get(claim.regionId);
     if (known !== undefined && known.term === claim.term && known.state.safeTs >= state.safeTs) return;
-    this.#proved.set(claim.regionId, { version: claim.epoch.version, term: claim.term, state });
+    this.#confirmed.set(claim.regionId, { version: claim.epoch.version, term: claim.term, state });
   }
 }

@@ -29,7 +29,7 @@ import type { LockedKey } from './lock-table.ts';
 /** The page size for scans of the `l` column family. */
 const PAGE = 64;
 
-interface Stretch {
+interface LockSpan {
   readonly startTs: Ts;
   readonly primary: Key;
   first: Key;
@@ -41,7 +41,7 @@ interface Stretch {
 }
 
 export class StoredLocks {
-  readonly #stretches = new Map<Ts, Stretch>();
+  readonly #spans = new Map<Ts, LockSpan>();
   readonly #manyLocks: number;
   #isShortening = false;
   #shortensAgain = false;
@@ -52,7 +52,7 @@ export class StoredLocks {
 
   /** How many transactions have such locks. */
   get size(): number {
-    return this.#stretches.size;
+    return this.#spans.size;
   }
 
   takes(lock: Lock): boolean {
@@ -68,9 +68,9 @@ export class StoredLocks {
 
   /** Records applied locks of one transaction, `count` of which are on previously unlocked keys. */
   noteAll({ startTs, primary }: Lock, first: Key, last: Key, count: number): void {
-    const stretch = this.#stretches.get(startTs);
+    const stretch = this.#spans.get(startTs);
     if (stretch === undefined) {
-      this.#stretches.set(startTs, { startTs, primary, first, last, additions: 0, count: Math.max(1, count) });
+      this.#spans.set(startTs, { startTs, primary, first, last, additions: 0, count: Math.max(1, count) });
       return;
     }
     stretch.additions++;
@@ -82,7 +82,7 @@ export class StoredLocks {
   /** Records the removal of a lock, and returns whether `shorten` is due. */
   removed(key: Key): boolean {
     let isDue = false;
-    for (const stretch of this.#stretches.values()) {
+    for (const stretch of this.#spans.values()) {
       if (key < stretch.first || key > stretch.last) continue;
       stretch.count--;
       isDue ||= stretch.count <= 1;
@@ -95,19 +95,19 @@ export class StoredLocks {
    * down a scan that started earlier.
    */
   begin(startTs: Ts, key: Key): void {
-    const stretch = this.#stretches.get(startTs);
+    const stretch = this.#spans.get(startTs);
     if (stretch !== undefined && key > stretch.first && key <= stretch.last) stretch.first = key;
   }
 
   mayHold(key: Key): boolean {
-    if (this.#stretches.size === 0) return false;
-    for (const { first, last } of this.#stretches.values()) if (key >= first && key <= last) return true;
+    if (this.#spans.size === 0) return false;
+    for (const { first, last } of this.#spans.values()) if (key >= first && key <= last) return true;
     return false;
   }
 
   /** Returns whether a large transaction other than `ownTs` may have a lock in the range. */
   mayHoldIn(range: KeyRange, ownTs: Ts): boolean {
-    return this.#stretches.size > 0 && this.#span(range, (startTs) => startTs !== ownTs) !== undefined;
+    return this.#spans.size > 0 && this.#span(range, (startTs) => startTs !== ownTs) !== undefined;
   }
 
   /** Returns the first lock in the range that a large transaction other than `ownTs` holds. */
@@ -158,7 +158,7 @@ export class StoredLocks {
   #span(range: KeyRange, wants: (startTs: Ts) => boolean): KeyRange | undefined {
     let start: Key | undefined;
     let end = range.start;
-    for (const { startTs, first, last } of this.#stretches.values()) {
+    for (const { startTs, first, last } of this.#spans.values()) {
       if (!wants(startTs) || last < range.start || first >= endOf(range)) continue;
       if (start === undefined || first < start) start = first;
       if (last >= end) end = `${last}\0` as Key;
@@ -169,7 +169,7 @@ export class StoredLocks {
 
   /** One entry for each transaction. */
   transactions(): Iterable<{ readonly startTs: Ts; readonly primary: Key }> {
-    return this.#stretches.values();
+    return this.#spans.values();
   }
 
   /** Shrinks the ranges after locks were removed. If the region cannot be read, they stay as they are. */
@@ -180,7 +180,7 @@ export class StoredLocks {
     try {
       while (this.#shortensAgain) {
         this.#shortensAgain = false;
-        for (const stretch of [...this.#stretches.values()]) await this.#shortenOne(stretch, read, range());
+        for (const stretch of [...this.#spans.values()]) await this.#shortenOne(stretch, read, range());
       }
     } catch (error) {
       // This store no longer leads the region.
@@ -190,28 +190,28 @@ export class StoredLocks {
     }
   }
 
-  async #shortenOne(stretch: Stretch, read: () => KvReader, within: KeyRange): Promise<void> {
+  async #shortenOne(stretch: LockSpan, read: () => KvReader, within: KeyRange): Promise<void> {
     const { startTs, additions } = stretch;
     const behind = `${stretch.last}\0` as Key;
     const end = behind < endOf(within) ? behind : within.end;
     const next = await findRecord(read, { start: stretch.first, end }, false, (_, lock) => lock.startTs === startTs);
-    if (this.#stretches.get(startTs) !== stretch) return;
+    if (this.#spans.get(startTs) !== stretch) return;
     if (stretch.additions !== additions) this.#shortensAgain = true;
-    else if (next === undefined) this.#stretches.delete(startTs);
+    else if (next === undefined) this.#spans.delete(startTs);
     else stretch.first = next.key;
   }
 
   /** Drops the parts outside `range`. The remainder may have no locks, so `shorten` is due. */
   retain(range: KeyRange): void {
-    for (const stretch of this.#stretches.values()) {
+    for (const stretch of this.#spans.values()) {
       stretch.count = 0;
-      if (stretch.last < range.start || stretch.first >= endOf(range)) this.#stretches.delete(stretch.startTs);
+      if (stretch.last < range.start || stretch.first >= endOf(range)) this.#spans.delete(stretch.startTs);
       else if (!rangeContains(range, stretch.first)) stretch.first = range.start;
     }
   }
 
   clear(): void {
-    this.#stretches.clear();
+    this.#spans.clear();
   }
 }
 

@@ -19,7 +19,7 @@ interface Handle {
 const received = Buffer.allocUnsafeSlow(64 << 10);
 
 /** Up to this length, a loop is faster than creating a view and copying it. */
-const LOOPED_BYTES = 96;
+const MAX_LOOP_COPY_BYTES = 96;
 
 function handleOf(socket: Socket): Handle | undefined {
   return (socket as { readonly _handle?: Handle | null })._handle ?? undefined;
@@ -37,7 +37,7 @@ export function readDirectly(socket: Socket, onData: (chunk: Buffer) => void): v
   if (handle?.useUserBuffer === undefined || buffer === undefined || callback === undefined) return;
   const onRead = (length: number): void => {
     const chunk = Buffer.allocUnsafe(length);
-    if (length > LOOPED_BYTES) chunk.set(partOf(received, 0, length));
+    if (length > MAX_LOOP_COPY_BYTES) chunk.set(partOf(received, 0, length));
     else for (let at = 0; at < length; at++) chunk[at] = received[at]!;
     onData(chunk);
   };

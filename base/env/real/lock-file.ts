@@ -55,7 +55,7 @@ async function readHolder(path: string): Promise<Holder | undefined> {
 }
 
 /** The locks that this process holds, for systems that do not report process start times. */
-const heldHere = new Set<string>();
+const locksOfThisProcess = new Set<string>();
 
 /** Returns true if that cannot be determined, as for another process on a system without /proc. */
 async function isOpenIn(pid: number, descriptor: number, path: string): Promise<boolean> {
@@ -74,13 +74,13 @@ async function isOpenIn(pid: number, descriptor: number, path: string): Promise<
   }
 }
 
-async function holdsStill(path: string, { pid, startedAt, descriptor }: Holder): Promise<boolean> {
+async function isStillHeld(path: string, { pid, startedAt, descriptor }: Holder): Promise<boolean> {
   if (!isRunning(pid)) return false;
   const { startedAt: runningSince, hasEnded } = await statusOf(pid);
   const isStartKnown = startedAt !== '' && runningSince !== '';
   if (hasEnded || (isStartKnown && startedAt !== runningSince)) return false;
   if (descriptor !== undefined) return isOpenIn(pid, descriptor, path);
-  return isStartKnown || pid !== process.pid || heldHere.has(path);
+  return isStartKnown || pid !== process.pid || locksOfThisProcess.has(path);
 }
 
 function closeIfOpen(descriptor: number | undefined): void {
@@ -127,11 +127,11 @@ async function writeNew(path: string, holder: string): Promise<number | undefine
 }
 
 function heldLock(path: string, descriptor: number | undefined): { release(): Promise<void> } {
-  heldHere.add(path);
+  locksOfThisProcess.add(path);
   let open = descriptor;
   return {
     release: async () => {
-      heldHere.delete(path);
+      locksOfThisProcess.delete(path);
       // The file is removed first. Once it is closed, another thread may replace it with its own.
       await fs.rm(path, { force: true });
       closeIfOpen(open);
@@ -151,7 +151,7 @@ export async function lockFile(path: string): Promise<{ release(): Promise<void>
       if (code !== 'EEXIST') throw new DiskError(code === 'EACCES' ? 'EACCES' : 'EIO', `${path}: ${String(error)}`);
     }
     const holder = await readHolder(path);
-    if (holder !== undefined && (await holdsStill(path, holder))) {
+    if (holder !== undefined && (await isStillHeld(path, holder))) {
       throw new DiskError('ELOCKED', `${path} is held by process ${holder.pid}`);
     }
     await fs.rm(path, { force: true });

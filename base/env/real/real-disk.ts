@@ -31,7 +31,7 @@ async function translate<T>(path: string, action: () => Promise<T>): Promise<T> 
   }
 }
 
-async function makeOne(path: string): Promise<void> {
+async function makeOneDirectory(path: string): Promise<void> {
   try {
     await fs.mkdir(path, { mode: 0o700 });
   } catch (error) {
@@ -43,11 +43,11 @@ async function makeOne(path: string): Promise<void> {
 /** Node's recursive mkdir loops forever on a file system that allows no new directories, such as /proc. */
 async function makeDirectory(path: string): Promise<void> {
   try {
-    await makeOne(path);
+    await makeOneDirectory(path);
   } catch (error) {
     if (codeOf(error) !== 'ENOENT' || dirname(path) === path) throw error;
     await makeDirectory(dirname(path));
-    await makeOne(path);
+    await makeOneDirectory(path);
   }
 }
 
@@ -70,7 +70,7 @@ const SYNCED_WRITES = process.platform === 'linux' ? constants.O_RDWR | constant
 /** Preallocation syncs after this many bytes, which limits how long it can delay the syncs of other files. */
 const ALLOCATED_PER_SYNC = 4 << 20;
 
-function fillNow(fd: number, offset: number, into: Uint8Array): number {
+function readFullySync(fd: number, offset: number, into: Uint8Array): number {
   let filled = 0;
   while (filled < into.length) {
     const bytesRead = readSync(fd, into, filled, into.length - filled, offset + filled);
@@ -84,7 +84,7 @@ function readRangeNow(path: string, offset: number, into: Uint8Array): number {
   let fd: number | undefined;
   try {
     fd = openSync(path, 'r');
-    return fillNow(fd, offset, into);
+    return readFullySync(fd, offset, into);
   } catch (error) {
     throw toDiskError(error, path);
   } finally {
@@ -123,7 +123,7 @@ class RealFile implements DiskFile {
   readNow(offset: number, length: number, into?: Buffer): Uint8Array {
     const buffer = into === undefined ? Buffer.allocUnsafe(length) : partOf(into, 0, length);
     try {
-      return partOf(buffer, 0, fillNow(this.#handle.fd, offset, buffer));
+      return partOf(buffer, 0, readFullySync(this.#handle.fd, offset, buffer));
     } catch (error) {
       throw toDiskError(error, this.path);
     }

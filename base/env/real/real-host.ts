@@ -7,7 +7,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { reportIfBug } from '../../bugs.ts';
 import type { CpuTimes, Host } from '../env.ts';
-import { YOUNG_BYTES } from '../heap-headroom.ts';
+import { YOUNG_GENERATION_BYTES } from '../heap-headroom.ts';
 import { cpuQuota } from './cpu-quota.ts';
 import { runtime } from './runtime.ts';
 
@@ -25,7 +25,7 @@ function heapLimitBytes(): number {
   const flags = `${process.env['NODE_OPTIONS'] ?? ''} ${process.execArgv.join(' ')}`;
   const oldMb = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0);
   const limitBytes = getHeapStatistics().heap_size_limit;
-  return oldMb > 0 ? Math.min(limitBytes, oldMb * 1024 * 1024) + YOUNG_BYTES : limitBytes;
+  return oldMb > 0 ? Math.min(limitBytes, oldMb * 1024 * 1024) + YOUNG_GENERATION_BYTES : limitBytes;
 }
 
 let collect: NodeJS.GCFunction | undefined = globalThis.gc;

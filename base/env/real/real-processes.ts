@@ -14,7 +14,7 @@ import {
   type ChildProcess,
   INTERRUPTED_SLOTS,
   type ParentLink,
-  type ProcessEnding,
+  type ProcessExit,
   type Processes,
 } from '../processes.ts';
 import { wrapSocket } from './real-network.ts';
@@ -22,13 +22,13 @@ import { connectionOver, threadStart } from './real-threads.ts';
 import { runtime } from './runtime.ts';
 
 /** File descriptor numbers in the child. */
-const LINK = 3;
-const LIFELINE = 4;
+const LINK_FD = 3;
+const LIFELINE_FD = 4;
 
 /** A liveness probe. All other numbers on the lifeline identify jobs to interrupt. */
 const PROBE = 0;
 
-const MAX_LAST_WORDS = 4096;
+const MAX_STDERR_TAIL = 4096;
 /** Sizes V8's pool of compiler and GC threads to the number of cores minus one, instead of four. */
 const THREADS_BY_CORES = '--v8-pool-size=0';
 /** V8 sizes the young generation by the machine's memory, so for a smaller heap it must be reduced too. */
@@ -50,10 +50,10 @@ function start(
   if (!keepsParentAlive) for (const handle of [child, ...child.stdio]) (handle as Partial<Socket> | null)?.unref?.();
   let lastWords = '';
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    lastWords = (lastWords + text).slice(-MAX_LAST_WORDS);
+    lastWords = (lastWords + text).slice(-MAX_STDERR_TAIL);
   });
   let unansweredProbes = 0;
-  const lifeline = child.stdio[LIFELINE] as Socket;
+  const lifeline = child.stdio[LIFELINE_FD] as Socket;
   lifeline.on('error', () => undefined);
   lifeline.on('data', () => {
     unansweredProbes = 0;
@@ -65,7 +65,7 @@ function start(
   };
   return {
     processId: child.pid,
-    connection: wrapSocket(child.stdio[LINK] as Socket),
+    connection: wrapSocket(child.stdio[LINK_FD] as Socket),
     interrupt: send,
     probe: () => {
       unansweredProbes++;
@@ -75,7 +75,7 @@ function start(
       return unansweredProbes;
     },
     kill: () => void child.kill('SIGKILL'),
-    ending: new Promise<ProcessEnding>((resolve) => {
+    ending: new Promise<ProcessExit>((resolve) => {
       child.once('error', (error) => resolve({ code: undefined, signal: undefined, lastWords: error.message }));
       child.once('close', (code, signal) =>
         resolve({ code: code ?? undefined, signal: signal ?? undefined, lastWords }),
@@ -94,12 +94,12 @@ function inheritedSocket(fd: number): Socket {
   return runtime === 'bun' ? connect({ fd, path: '' }) : new Socket({ fd });
 }
 
-const WATCH = `
+const WATCHDOG_SCRIPT = `
 const { connect, Socket } = require('node:net');
 const { workerData: slots } = require('node:worker_threads');
 const end = () => process.kill(process.pid, 'SIGKILL');
 let rest = Buffer.alloc(0);
-const lifeline = ${runtime === 'bun' ? 'connect' : 'new Socket'}({ fd: ${LIFELINE} });
+const lifeline = ${runtime === 'bun' ? 'connect' : 'new Socket'}({ fd: ${LIFELINE_FD} });
 lifeline
   .on('error', end)
   .on('close', end)
@@ -117,7 +117,7 @@ lifeline
 function watchLifeline(): Uint32Array {
   const slots = new Uint32Array(new SharedArrayBuffer(INTERRUPTED_SLOTS * 4));
   const limits = { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1 };
-  new Worker(WATCH, { eval: true, workerData: slots, resourceLimits: limits }).unref();
+  new Worker(WATCHDOG_SCRIPT, { eval: true, workerData: slots, resourceLimits: limits }).unref();
   return slots;
 }
 
@@ -126,7 +126,7 @@ export function connectToParent(): ParentLink {
   const thread = threadStart();
   const slots = thread === undefined ? watchLifeline() : (thread.data as Uint32Array);
   return {
-    connection: thread === undefined ? wrapSocket(inheritedSocket(LINK)) : connectionOver(thread.port),
+    connection: thread === undefined ? wrapSocket(inheritedSocket(LINK_FD)) : connectionOver(thread.port),
     isInterrupted: (work) => slots[work % INTERRUPTED_SLOTS] === work,
   };
 }

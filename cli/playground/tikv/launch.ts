@@ -19,7 +19,7 @@ const REPLICATION_WAIT_MS = 120_000;
  * for that and kills its own process group, so that no node outlives a parent that was killed. The program replaces the
  * foreground shell and keeps its process id.
  */
-const END_WITH_INPUT = 'exec 3<&0; (read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec "$@" 3<&- </dev/null';
+const KILL_ON_STDIN_CLOSE = 'exec 3<&0; (read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec "$@" 3<&- </dev/null';
 
 /** PD does not read dotted keys, so each table gets a header. A JSON string, number or array is also valid TOML. */
 function tomlOf(settings: TikvSettings): string {
@@ -66,7 +66,7 @@ export function spawnTikvNode(node: TikvNode): ChildProcess {
   writeFileSync(node.configFile, tomlOf(node.settings));
   // gRPC would send the traffic between the nodes through a proxy.
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/_proxy$/i.test(name)));
-  return spawn('/bin/sh', ['-c', END_WITH_INPUT, 'sh', ...tikvCommandOf(node)], {
+  return spawn('/bin/sh', ['-c', KILL_ON_STDIN_CLOSE, 'sh', ...tikvCommandOf(node)], {
     cwd: node.directory,
     env,
     stdio: ['pipe', 'ignore', 'pipe'],
@@ -75,7 +75,7 @@ export function spawnTikvNode(node: TikvNode): ChildProcess {
 }
 
 /** PD's etcd client ignores the log file, and writes a warning to standard error for each retry during an election. */
-export function isTikvChatter(line: string): boolean {
+export function isTikvLogNoise(line: string): boolean {
   return /^\[[^\]]*\] \[(INFO|WARN)\]/.test(line);
 }
 

@@ -5,7 +5,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { reportIfBug } from '../../../base/index.ts';
-import { namesPassword, withoutSecrets } from '../../../parser/index.ts';
+import { mentionsPassword, withoutSecrets } from '../../../parser/index.ts';
 
 const MAX_ENTRIES = 1000;
 /** Longer entries, such as pasted dumps, are not remembered. */
@@ -32,7 +32,7 @@ export class History {
   add(entry: string): void {
     if (entry.trim() === '' || entry.length > MAX_ENTRY_LENGTH) return;
     this.#entries = withNewest(entry, this.#entries);
-    if (namesPassword(entry) || withoutSecrets(entry) !== entry) return;
+    if (mentionsPassword(entry) || withoutSecrets(entry) !== entry) return;
     const lines = withNewest(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
     try {
       writeFileSync(this.#path, lines.join(''), { mode: 0o600 });

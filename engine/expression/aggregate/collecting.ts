@@ -116,22 +116,22 @@ export function yieldPointOf(context: EvaluationContext): YieldPoint {
   };
 }
 
-interface Piece {
+interface ConcatItem {
   readonly text: string;
   readonly keys: readonly Datum[];
 }
 
 /** The values collected for one group. */
-interface Collected {
-  pieces: Piece[];
+interface ConcatGroup {
+  pieces: ConcatItem[];
   /** The total length of the pieces and their separators, in characters. */
   length: number;
   /** The sorted pieces of a large group, set by `finish`. */
-  ordered?: readonly Piece[];
+  ordered?: readonly ConcatItem[];
 }
 
 /** The estimated heap overhead of a piece, excluding its text. */
-const PIECE_BYTES = 80;
+const CONCAT_ITEM_BYTES = 80;
 
 /** Pieces beyond group_concat_max_len are discarded once they exceed the limit by about this many characters. */
 const MAX_SPARE_CHARACTERS = 65_536;
@@ -150,7 +150,7 @@ export class GroupConcat implements Accumulator {
   readonly #type: FieldType;
   readonly #texts: readonly ((value: Exclude<Datum, null>) => string)[];
   readonly #comparators: readonly Comparator[];
-  readonly #groups: Collected[] = [];
+  readonly #groups: ConcatGroup[] = [];
   #bytes = 0;
   /** Warning 1260 reports a row number that counts the values of all groups so far. */
   #joinedRows = 0;
@@ -187,10 +187,10 @@ export class GroupConcat implements Accumulator {
       if (this.#order.length === 0 && collected.length > maxLength + this.#separator.length) continue;
       let text = '';
       for (let c = 0; c < columns.length; c++) text += this.#textOf(c, columns[c]![i] as Exclude<Datum, null>);
-      bytes += PIECE_BYTES + text.length;
+      bytes += CONCAT_ITEM_BYTES + text.length;
       collected.length += text.length + this.#separator.length;
       collected.pieces.push({ text, keys: keys.map((values) => values[i]!) });
-      if (collected.length > 2 * maxLength + MAX_SPARE_CHARACTERS) bytes -= this.#forget(collected, maxLength);
+      if (collected.length > 2 * maxLength + MAX_SPARE_CHARACTERS) bytes -= this.#trimToMaxLength(collected, maxLength);
     }
     if (bytes >= 0) context.memory.consume(bytes);
     else context.memory.release(-bytes);
@@ -201,21 +201,21 @@ export class GroupConcat implements Accumulator {
    * Drops the pieces that sort beyond the length limit, and returns the bytes freed. The piece that crosses the limit
    * is kept.
    */
-  #forget(collected: Collected, maxLength: number): number {
+  #trimToMaxLength(collected: ConcatGroup, maxLength: number): number {
     const ordered = this.#ordered(collected.pieces);
     const wanted = maxLength + this.#separator.length;
     let length = 0;
     let count = 0;
     while (count < ordered.length && length <= wanted) length += ordered[count++]!.text.length + this.#separator.length;
     let bytes = 0;
-    for (let i = count; i < ordered.length; i++) bytes += PIECE_BYTES + ordered[i]!.text.length;
+    for (let i = count; i < ordered.length; i++) bytes += CONCAT_ITEM_BYTES + ordered[i]!.text.length;
     collected.pieces = this.#order.length === 0 ? ordered.slice(0, count) : ordered.slice(0, count).toReversed();
     collected.length = length;
     return bytes;
   }
 
   /** Sorts the pieces. Among equal keys the last one comes first, as in MySQL. */
-  #ordered(pieces: readonly Piece[]): readonly Piece[] {
+  #ordered(pieces: readonly ConcatItem[]): readonly ConcatItem[] {
     return this.#order.length === 0 ? pieces : pieces.toReversed().sort((left, right) => this.#compare(left, right));
   }
 
@@ -228,7 +228,7 @@ export class GroupConcat implements Accumulator {
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const collected = this.#groups[group]!;
     if (this.#order.length === 0 || collected.pieces.length < MANY_ITEMS) return undefined;
-    const compare = (left: Piece, right: Piece): number => this.#compare(left, right);
+    const compare = (left: ConcatItem, right: ConcatItem): number => this.#compare(left, right);
     return cooperativeSort(collected.pieces.toReversed(), yieldPointOf(context), compare).then((ordered) => {
       collected.ordered = ordered;
     });
@@ -241,7 +241,7 @@ export class GroupConcat implements Accumulator {
     return this.#type.class === 'bytes' ? bytesOfBinaryString(text) : text;
   }
 
-  #compare(left: Piece, right: Piece): number {
+  #compare(left: ConcatItem, right: ConcatItem): number {
     for (let c = 0; c < this.#order.length; c++) {
       const order = this.#comparators[c]!(left.keys[c]!, right.keys[c]!);
       if (order !== 0) return this.#order[c]!.descending ? -order : order;
@@ -252,7 +252,7 @@ export class GroupConcat implements Accumulator {
   /**
    * Joins the pieces. A result longer than `maxLength` bytes is truncated at a character boundary, with warning 1260.
    */
-  #join(pieces: readonly Piece[], maxLength: number, context: EvaluationContext): string {
+  #join(pieces: readonly ConcatItem[], maxLength: number, context: EvaluationContext): string {
     const byteLength = (text: string) =>
       this.#type.class === 'bytes' ? text.length : this.#type.charset.encode(text).length;
     let text = '';

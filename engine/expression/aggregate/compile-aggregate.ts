@@ -11,7 +11,7 @@ import { Distinct, GroupConcat, JsonAggregate } from './collecting.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
 import { GeometryAggregate } from './geometries.ts';
 import { Percentile } from './percentile.ts';
-import { AnyValue, BitAggregate, ByteAggregate, Extreme, Variance } from './simple.ts';
+import { AnyValue, BitAggregate, ByteAggregate, MinMax, Variance } from './simple.ts';
 import { AverageMerge, Count, CountMerge, CountRows, ExactSum, RealSum } from './sum.ts';
 
 export interface CompiledAggregate {
@@ -45,9 +45,9 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
     case 'avg merge':
       return () => new AverageMerge(arg, args[1]!, type);
     case 'min':
-      return () => new Extreme(arg, -1);
+      return () => new MinMax(arg, -1);
     case 'max':
-      return () => new Extreme(arg, 1);
+      return () => new MinMax(arg, 1);
     case 'any_value':
       return () => new AnyValue(arg);
     case 'bit_and':

@@ -19,7 +19,7 @@ function extremeComparator(type: FieldType): Comparator {
   return (left, right) => type.collation.compare(text(left as number), text(right as number));
 }
 
-export class Extreme implements Accumulator {
+export class MinMax implements Accumulator {
   readonly #arg: CompiledExpression;
   readonly #sign: 1 | -1;
   readonly #compare: Comparator;

@@ -38,14 +38,14 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
     case 'set':
       return (value, site) => clamp(value as number | bigint, site);
     case 'real':
-      return (value, site) => clamp(wholeOfReal(value as number), site);
+      return (value, site) => clamp(integerOfReal(value as number), site);
     case 'string':
     case 'bytes': {
       const text = textFunction(from);
       return (value, site) => {
         const given = text(value);
         const { value: number, length } = parseDecimalPrefix(given);
-        if (number === undefined) return noNumber('integer', shown(value, given), site, 0);
+        if (number === undefined) return reportInvalidNumber('integer', shown(value, given), site, 0);
         const whole = clamp(number.round(0).coefficient, site);
         if (whole === number.round(0).coefficient && !restIsSpace(given, length)) {
           report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
@@ -79,7 +79,7 @@ function inSeconds(micros: number, { context }: Site): number {
 }
 
 /** Rounds half to even. A double beyond 64 bits becomes an integer outside the range of every column. */
-function wholeOfReal(value: number): number | bigint {
+function integerOfReal(value: number): number | bigint {
   const whole = roundHalfEven(value);
   return Number.isSafeInteger(whole) ? whole + 0 : BigInt(whole);
 }
@@ -91,7 +91,7 @@ export function hexNumber(bytes: Uint8Array): number | bigint {
 }
 
 /** Reports error 1366 and returns `zero`, which is stored instead. */
-function noNumber(kind: string, text: string, site: Site, zero: Datum): Datum {
+function reportInvalidNumber(kind: string, text: string, site: Site, zero: Datum): Datum {
   report(site, sqlErrors.truncatedWrongValueForField(kind, text, site.column.name, site.row));
   return zero;
 }
@@ -162,9 +162,10 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
     return (value, site) => {
       const given = text(value);
       const { value: number, length } = parseDecimalPrefix(given);
-      if (number === undefined) return noNumber('decimal', shown(value, given), site, Decimal.zero.round(scale));
+      if (number === undefined)
+        return reportInvalidNumber('decimal', shown(value, given), site, Decimal.zero.round(scale));
       if (!restIsSpace(given, length)) {
-        if (isStrict(site.context)) noNumber('decimal', shown(value, given), site, null);
+        if (isStrict(site.context)) reportInvalidNumber('decimal', shown(value, given), site, null);
         noteTruncation(site);
       }
       return fit(number, site);

@@ -41,19 +41,19 @@ function bitsFunction(from: FieldType): (value: Value) => bigint {
       return bits;
     };
   }
-  return (value) => BigInt.asUintN(64, wholeOf(value));
+  return (value) => BigInt.asUintN(64, integerOf(value));
 }
 
 /**
  * Converts a numeric or temporal value to an integer. Decimals are rounded half away from zero, and floats are
  * truncated.
  */
-function wholeOf(value: Value): bigint {
-  return value instanceof Decimal ? value.toBigInt() : cutToWhole(value);
+function integerOf(value: Value): bigint {
+  return value instanceof Decimal ? value.toBigInt() : truncateToInteger(value);
 }
 
-/** Like `wholeOf`, but truncates decimals too. */
-function cutToWhole(value: Value): bigint {
+/** Like `integerOf`, but truncates decimals too. */
+function truncateToInteger(value: Value): bigint {
   if (value instanceof Decimal) return value.truncate(0).toBigInt();
   if (value instanceof DateTime) return BigInt(value.toNumber());
   if (typeof value === 'bigint') return value;
@@ -81,7 +81,7 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
     case 'enum':
     case 'set':
     case 'real':
-      return (value, site) => yearInRange((value as number) < 0 ? -1 : Number(wholeOf(value)), false, site) ?? 0;
+      return (value, site) => yearInRange((value as number) < 0 ? -1 : Number(integerOf(value)), false, site) ?? 0;
     case 'decimal':
       return (value, site) => {
         const number = value as Decimal;
@@ -138,7 +138,7 @@ const MAX_SET_NUMBER_LENGTH = 21;
 export function assignEnum(from: FieldType, to: FieldType): Assignment {
   const byText = from.class === 'string' || from.class === 'bytes' || from.class === 'enum' || from.class === 'set';
   if (!byText && from.class !== 'json' && from.class !== 'datetime' && from.class !== 'time') {
-    return (value, site) => memberIndex(cutToWhole(value), to, site);
+    return (value, site) => memberIndex(truncateToInteger(value), to, site);
   }
   const text = memberText(from, to);
   return (value, site) => {
@@ -191,7 +191,7 @@ export function assignSet(from: FieldType, to: FieldType): Assignment {
     return canonicalInt(mask & all);
   };
   if (from.class === 'int' || from.class === 'decimal' || from.class === 'real') {
-    return (value, site) => fit(BigInt.asUintN(64, cutToWhole(value)), site);
+    return (value, site) => fit(BigInt.asUintN(64, truncateToInteger(value)), site);
   }
   const text = memberText(from, to);
   return (value, site) => {

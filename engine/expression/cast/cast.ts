@@ -71,7 +71,15 @@ function isHexLiteral(source: Expression): boolean {
 }
 
 /** The functions that return one of their arguments. */
-const CHOICES: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least']);
+const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
+  'if',
+  'case',
+  'ifnull',
+  'coalesce',
+  'nullif',
+  'greatest',
+  'least',
+]);
 
 /**
  * These functions leave the conversion to the chosen branch, where a column converts without a warning and a literal
@@ -85,11 +93,11 @@ const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp
  * Returns true if MySQL converts the string to DOUBLE without a warning, or an error in strict mode, even if it is not a number. That
  * holds for TEXT and BLOB columns, MIN, MAX and some functions. The output column of an aggregate has the aggregate's name.
  */
-export function convertsQuietly(source: Expression): boolean {
+export function convertsWithoutWarning(source: Expression): boolean {
   if (source.kind === 'call' && BRANCHING.has(source.name)) {
     return source.args.some((arg) => arg.kind === 'column' && arg.type.class === 'string');
   }
-  if (source.kind === 'call') return CHOICES.has(source.name) || OTHER_QUIET_FUNCTIONS.has(source.name);
+  if (source.kind === 'call') return CONDITIONAL_FUNCTIONS.has(source.name) || OTHER_QUIET_FUNCTIONS.has(source.name);
   if (source.kind !== 'column' || source.name === 'group_concat') return false;
   return (
     source.name === 'min' ||
@@ -161,7 +169,7 @@ export function isBeyondBigint(real: number): boolean {
  * comes from a DOUBLE column.
  */
 function realToInt(source: Expression, unsigned: boolean): Converter {
-  const isComputed = source.kind === 'call' && !CHOICES.has(source.name);
+  const isComputed = source.kind === 'call' && !CONDITIONAL_FUNCTIONS.has(source.name);
   const warns = source.kind === 'column' && source.type.name === 'double';
   return (context, value) => {
     const real = value as number;
@@ -207,7 +215,7 @@ function toDouble(source: Expression): Converter {
     default: {
       if (isHexLiteral(source)) return (_context, value) => Number(intOfBytes(value as Uint8Array));
       const text = textFunction(from);
-      if (convertsQuietly(source)) return (_context, value) => quietRealOfText(text(value));
+      if (convertsWithoutWarning(source)) return (_context, value) => quietRealOfText(text(value));
       return (context, value) => realOfText(context, text(value));
     }
   }

@@ -21,8 +21,8 @@ import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { castDefinition, converter } from './cast.ts';
 import {
   castNode,
-  isChoiceOfDates,
-  isChoiceOfMembers,
+  isDateConditional,
+  isEnumOrSetConditional,
   mapBranches,
   numberOfDate,
   withDateOfToday,
@@ -32,9 +32,9 @@ type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum
 
 /** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
-  if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isChoiceOfDates(expression))
+  if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isDateConditional(expression))
     return mapBranches(expression, type, (answer) => resolveCast(answer, type));
-  if ((type.class === 'real' || type.class === 'decimal') && isChoiceOfMembers(expression))
+  if ((type.class === 'real' || type.class === 'decimal') && isEnumOrSetConditional(expression))
     return mapBranches(expression, type, (answer) => resolveCast(answer, type));
   const target =
     type.length < 0 && (type.class === 'string' || type.class === 'bytes')

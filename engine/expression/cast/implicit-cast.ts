@@ -66,8 +66,8 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
     return castTo(expression.args[0] as Expression, kind, collation);
   }
   if (isNumber && isTemporalSum(expression)) return castTo(numberOfDate(expression), kind, collation);
-  const chosen = TYPES_OF_CHOICES[kind];
-  if (chosen !== undefined && (isChoiceOfDates(expression) || (isNumber && isChoiceOfMembers(expression)))) {
+  const chosen = CONDITIONAL_TYPES[kind];
+  if (chosen !== undefined && (isDateConditional(expression) || (isNumber && isEnumOrSetConditional(expression)))) {
     const type = chosen(expression);
     return mapBranches(expression, type, (answer) => castNode(answer, type));
   }
@@ -104,7 +104,7 @@ function isResultBranch({ name, args }: CallExpression, index: number): boolean 
   return name === 'if' ? index > 0 : index % 2 === 1 || index === args.length - 1;
 }
 
-function hasMembers(typeClass: TypeClass): boolean {
+function isEnumOrSet(typeClass: TypeClass): boolean {
   return typeClass === 'enum' || typeClass === 'set';
 }
 
@@ -114,9 +114,9 @@ function castOperand(branch: Expression, isOf: (typeClass: TypeClass) => boolean
   return inner !== undefined && isOf(inner.type.class) ? inner : undefined;
 }
 
-type Choice = CallExpression & { readonly name: 'if' | 'case' };
+type Conditional = CallExpression & { readonly name: 'if' | 'case' };
 
-function isChoiceOf(call: Expression, isOf: (typeClass: TypeClass) => boolean): call is Choice {
+function isConditionalOf(call: Expression, isOf: (typeClass: TypeClass) => boolean): call is Conditional {
   if (call.kind !== 'call' || call.type.class !== 'string') return false;
   const isChoice = call.name === 'if' || call.name === 'case';
   return isChoice && call.args.some((arg, i) => isResultBranch(call, i) && castOperand(arg, isOf) !== undefined);
@@ -126,19 +126,19 @@ function isChoiceOf(call: Expression, isOf: (typeClass: TypeClass) => boolean): 
  * Returns whether this is a string-typed IF or CASE with an ENUM or SET branch, which yields its numeric value in a
  * numeric context.
  */
-export function isChoiceOfMembers(call: Expression): call is Choice {
-  return isChoiceOf(call, hasMembers);
+export function isEnumOrSetConditional(call: Expression): call is Conditional {
+  return isConditionalOf(call, isEnumOrSet);
 }
 
 /**
  * Returns whether this is an IF or CASE that mixes temporal and string branches. Its type is a string, but in other
  * contexts each branch is converted directly.
  */
-export function isChoiceOfDates(call: Expression): call is Choice {
-  return isChoiceOf(call, isTemporal);
+export function isDateConditional(call: Expression): call is Conditional {
+  return isConditionalOf(call, isTemporal);
 }
 
-const TYPES_OF_CHOICES: Partial<Record<ArgumentKind, (choice: Expression) => FieldType>> = {
+const CONDITIONAL_TYPES: Partial<Record<ArgumentKind, (choice: Expression) => FieldType>> = {
   int: () => bigintType(),
   real: () => doubleType(),
   datetime: (choice) => datetimeType(fractionOf(choice)),
@@ -152,7 +152,7 @@ export function mapBranches(
   convert: (answer: Expression) => Expression,
 ): Expression {
   const isOwn = (typeClass: TypeClass): boolean =>
-    isTemporal(typeClass) || (hasMembers(typeClass) && !isTemporal(type.class));
+    isTemporal(typeClass) || (isEnumOrSet(typeClass) && !isTemporal(type.class));
   const args = choice.args.map((arg, i) => (isResultBranch(choice, i) ? convert(castOperand(arg, isOwn) ?? arg) : arg));
   return {
     kind: 'call',

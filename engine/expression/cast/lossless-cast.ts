@@ -13,7 +13,7 @@ import { castToText } from './implicit-cast.ts';
 
 const NAME = 'to charset';
 
-export function castToTextWhole(expression: Expression, collation: Collation): Expression {
+export function castToTextLossless(expression: Expression, collation: Collation): Expression {
   const cast = castToText(expression, collation);
   const { class: typeClass } = expression.type;
   const cannotFail =

@@ -30,13 +30,13 @@ import { splitDecimal, statementDateTime, textToDateTime } from './temporal-cast
 import { textFunction } from './text-of.ts';
 
 /** Returns whether the expression has the same value for every row of one execution. */
-export function isFixed(expression: Expression): boolean {
-  if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(isFixed);
+export function isRuntimeConstant(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(isRuntimeConstant);
   return expression.kind !== 'column';
 }
 
 /** Returns whether the expression is a `?` placeholder, which takes the type of the other operand. */
-export function isMarker(expression: Expression): boolean {
+export function isPlaceholder(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'marker';
 }
 
@@ -46,7 +46,7 @@ export function isMarker(expression: Expression): boolean {
  */
 export function isBeyondDouble(expression: Expression, beside: Expression): boolean {
   const { type } = expression;
-  if (expression.kind !== 'column' && !isMarker(beside)) return false;
+  if (expression.kind !== 'column' && !isPlaceholder(beside)) return false;
   if (type.name === 'bigint') return !isOutOfRange(beside, type);
   return type.class === 'decimal' && type.length > 15;
 }

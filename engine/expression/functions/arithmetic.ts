@@ -10,7 +10,7 @@ import { divideDecimals } from '../../types/decimal-division.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../cast/number-text.ts';
-import { isFixed } from '../cast/operand-cast.ts';
+import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { type CompiledNode, lift1, lift2 } from '../compiled-node.ts';
 import { hasComputedScale } from '../computed-scale.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
@@ -254,7 +254,7 @@ const negate: FunctionDefinition = {
       return call('decimal', decimalType(20, 0));
     }
     // The complement of a small literal is above the largest BIGINT.
-    if (arg.kind === 'call' && arg.name === '~' && meeting === 'int' && isFixed(arg))
+    if (arg.kind === 'call' && arg.name === '~' && meeting === 'int' && isRuntimeConstant(arg))
       return call('decimal', decimalType(21, 0));
     if (meeting === 'int') {
       const { length } = arg.type;

@@ -27,8 +27,8 @@ import {
   fixedYear,
   inFixedDigits,
   isBeyondDouble,
-  isFixed,
-  isMarker,
+  isPlaceholder,
+  isRuntimeConstant,
   timeNumber,
   yearAsDate,
 } from '../cast/operand-cast.ts';
@@ -55,21 +55,21 @@ import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
 export const COMPARISONS = ['=', '<=>', '<>', '<', '<=', '>', '>='] as const;
 export type ComparisonOperator = (typeof COMPARISONS)[number];
 
-const OF_USER_VARIABLES = 2;
+const USER_VARIABLE_COERCIBILITY = 2;
 const EQUALITIES: ReadonlySet<string> = new Set(['=', '<=>', '<>', ' IN ']);
 
 /** The common representation in which operands are compared. */
-type Meeting = 'int' | 'real' | 'decimal' | 'text' | 'datetime' | 'time' | 'year' | 'json';
+type ComparisonType = 'int' | 'real' | 'decimal' | 'text' | 'datetime' | 'time' | 'year' | 'json';
 
 /** If `required` is given, a literal that is compared with a date must follow these rules. */
-function meetingOf(left: Expression, right: Expression, required?: DateRules): Meeting {
+function comparisonTypeOf(left: Expression, right: Expression, required?: DateRules): ComparisonType {
   const a = left.type.class;
   const b = right.type.class;
-  if (a === 'null') return b === 'null' ? 'int' : meetingOf(right, right, required);
-  if (b === 'null') return meetingOf(left, left, required);
+  if (a === 'null') return b === 'null' ? 'int' : comparisonTypeOf(right, right, required);
+  if (b === 'null') return comparisonTypeOf(left, left, required);
   if (a === 'json' || b === 'json') return isNumberJson(left, right) || isNumberJson(right, left) ? 'decimal' : 'json';
   if (isTemporal(a) || isTemporal(b)) {
-    const meeting = temporalMeeting(left, right, required);
+    const meeting = temporalComparisonType(left, right, required);
     if (meeting !== undefined) return meeting;
   }
   if (isTextual(a) && isTextual(b)) return 'text';
@@ -81,12 +81,12 @@ function meetingOf(left: Expression, right: Expression, required?: DateRules): M
 /** A JSON literal that is compared with a BIGINT column is read as a number, so that "5" equals 5. */
 function isNumberJson(json: Expression, beside: Expression): boolean {
   const isColumn = beside.kind === 'column' && beside.type.name === 'bigint';
-  return isColumn && json.type.class === 'json' && isWritten(json);
+  return isColumn && json.type.class === 'json' && hasOnlyLiterals(json);
 }
 
-function isWritten(expression: Expression): boolean {
-  if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(isWritten);
-  if (expression.kind === 'constant') return expression.coercibility !== OF_USER_VARIABLES;
+function hasOnlyLiterals(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(hasOnlyLiterals);
+  if (expression.kind === 'constant') return expression.coercibility !== USER_VARIABLE_COERCIBILITY;
   return expression.kind === 'parameter' && expression.origin === undefined;
 }
 
@@ -116,21 +116,21 @@ function isYearColumn(expression: Expression): boolean {
   return expression.kind === 'column' && expression.type.name === 'year' && expression.type.zerofill;
 }
 
-function temporalMeeting(left: Expression, right: Expression, required?: DateRules): Meeting | undefined {
+function temporalComparisonType(left: Expression, right: Expression, required?: DateRules): ComparisonType | undefined {
   const a = left.type.class;
   const b = right.type.class;
   if (isTemporal(a) && isTemporal(b)) {
     if (a === b) return a === 'time' ? 'time' : 'datetime';
     const [time, date] = a === 'time' ? [left, right] : [right, left];
-    return time.kind === 'column' && isFixed(date) && !isSubquery(date) ? 'time' : 'datetime';
+    return time.kind === 'column' && isRuntimeConstant(date) && !isSubquery(date) ? 'time' : 'datetime';
   }
   const [temporal, other] = isTemporal(a) ? [left, right] : [right, left];
   const meeting = temporal.type.class as 'datetime' | 'time';
   // A string is read as a time only if it is compared with a column.
   if (meeting === 'time' && temporal.kind !== 'column' && isTextual(other.type.class)) return 'text';
   if (temporal.kind === 'constant' && isNumeric(other.type.class)) return undefined;
-  if (other.kind === 'constant') return constantMeeting(temporal.type, meeting, other, required);
-  if (isTextual(other.type.class)) return meeting === 'datetime' || isFixed(other) ? meeting : 'text';
+  if (other.kind === 'constant') return constantComparisonType(temporal.type, meeting, other, required);
+  if (isTextual(other.type.class)) return meeting === 'datetime' || isRuntimeConstant(other) ? meeting : 'text';
   return other.kind === 'parameter' ? meeting : undefined;
 }
 
@@ -138,12 +138,12 @@ function temporalMeeting(left: Expression, right: Expression, required?: DateRul
  * A literal that is compared with a temporal value is converted to that type. An invalid string raises error 1525
  * against a date, and compares as a string against a time. An invalid number compares as a number.
  */
-function constantMeeting(
+function constantComparisonType(
   type: FieldType,
   meeting: 'datetime' | 'time',
   { value }: ConstantExpression,
   required?: DateRules,
-): Meeting | undefined {
+): ComparisonType | undefined {
   if (value === null) return meeting;
   if (typeof value === 'string') {
     if (meeting === 'time') return parseTime(value)?.truncated === false ? meeting : 'text';
@@ -158,8 +158,8 @@ function constantMeeting(
     : undefined;
 }
 
-interface Encounter {
-  readonly meeting: Meeting;
+interface ComparisonContext {
+  readonly meeting: ComparisonType;
   readonly collation: Collation;
   /** Whether a literal that is compared with a date must be a valid date. */
   readonly strict: boolean;
@@ -167,7 +167,10 @@ interface Encounter {
 }
 
 /** Casts one side of a comparison. */
-function meet(expression: Expression, { meeting, collation, strict, date = datetimeType(6) }: Encounter): Expression {
+function castOperand(
+  expression: Expression,
+  { meeting, collation, strict, date = datetimeType(6) }: ComparisonContext,
+): Expression {
   const { type } = expression;
   const textual = isTextual(type.class);
   switch (meeting) {
@@ -180,8 +183,8 @@ function meet(expression: Expression, { meeting, collation, strict, date = datet
     case 'datetime':
       if (type.class === 'datetime') return expression;
       if (isNumeric(type.class)) return dateNumber(expression, date);
-      if (!textual || isMarker(expression)) return castNode(expression, datetimeType(6));
-      return strict && isFixed(expression) ? dateLiteral(expression, date) : comparedDate(expression, date);
+      if (!textual || isPlaceholder(expression)) return castNode(expression, datetimeType(6));
+      return strict && isRuntimeConstant(expression) ? dateLiteral(expression, date) : comparedDate(expression, date);
     case 'time':
       if (type.class === 'time') return expression;
       if (isNumeric(type.class)) return timeNumber(expression);
@@ -205,22 +208,28 @@ function comparable(
   const besideYear = (isYearColumn(left) && isFixedValue(right)) || (isYearColumn(right) && isFixedValue(left));
   if (!besideYear && args.some(isYearColumn) && args.some(({ type }) => type.class === 'datetime')) {
     const dates = args.map((arg) => (isYearColumn(arg) ? yearAsDate(arg) : arg));
-    return bringTo('datetime', dates, operation, options, strict);
+    return castOperandsTo('datetime', dates, operation, options, strict);
   }
   const required = strict ? lenientDatesIn(options.sqlMode) : undefined;
-  return bringTo(besideYear ? 'year' : meetingOf(left, right, required), args, operation, options, strict);
+  return castOperandsTo(
+    besideYear ? 'year' : comparisonTypeOf(left, right, required),
+    args,
+    operation,
+    options,
+    strict,
+  );
 }
 
 function isFixedValue(expression: Expression): boolean {
   const { class: typeClass } = expression.type;
-  return isFixed(expression) && !isMarker(expression) && !['json', 'null', 'time'].includes(typeClass);
+  return isRuntimeConstant(expression) && !isPlaceholder(expression) && !['json', 'null', 'time'].includes(typeClass);
 }
 
 /**
  * Like `comparable` for the operands of BETWEEN and IN, where a string compared with a date need not be a valid date.
  */
 function listComparable(args: readonly Expression[], operation: string, options: ResolveOptions): Expression[] {
-  return bringTo(commonMeeting(args, operation), args, operation, options, false);
+  return castOperandsTo(commonComparisonType(args, operation), args, operation, options, false);
 }
 
 /**
@@ -229,13 +238,13 @@ function listComparable(args: readonly Expression[], operation: string, options:
  */
 function commonDigits(args: readonly Expression[]): number | undefined {
   if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED)) return undefined;
-  const digits = args.map((arg) => (isMarker(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED));
+  const digits = args.map((arg) => (isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED));
   const most = Math.max(...digits);
   return most < NOT_FIXED ? most : undefined;
 }
 
-function bringTo(
-  meeting: Meeting,
+function castOperandsTo(
+  meeting: ComparisonType,
   args: readonly Expression[],
   operation: string,
   options: ResolveOptions,
@@ -244,16 +253,16 @@ function bringTo(
   const collation =
     meeting === 'text' ? aggregateCollations(args, operation, options, true).collation : binaryCollation;
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
-  const encounter: Encounter = { meeting, collation, strict, date };
+  const encounter: ComparisonContext = { meeting, collation, strict, date };
   const digits = meeting === 'real' && operation !== ' IN ' ? commonDigits(args) : undefined;
   if (digits !== undefined) return args.map((arg) => inFixedDigits(castTo(arg, 'real', binaryCollation), digits));
-  const met = args.map((arg) => meet(arg, encounter));
+  const met = args.map((arg) => castOperand(arg, encounter));
   if (meeting === 'text') return met.map((arg) => inCollation(arg, collation));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
   return dependsOnZone ? inOneTimeScale(met, EQUALITIES.has(operation)) : met;
 }
 
-function commonMeeting(args: readonly Expression[], operation: string): Meeting {
+function commonComparisonType(args: readonly Expression[], operation: string): ComparisonType {
   const [first, ...rest] = args as [Expression, ...Expression[]];
   if (operation === 'between' && isYearColumn(first) && rest.every(isFixedValue)) return 'year';
   const classes = args.map((arg) => arg.type.class);
@@ -268,15 +277,15 @@ function commonMeeting(args: readonly Expression[], operation: string): Meeting 
   ) {
     return 'time';
   }
-  let result: Meeting | undefined;
+  let result: ComparisonType | undefined;
   for (const other of rest) {
-    const meeting = meetingOf(first, other);
+    const meeting = comparisonTypeOf(first, other);
     result = result === undefined || result === meeting ? meeting : widen(result, meeting);
   }
-  return result ?? meetingOf(first, first);
+  return result ?? comparisonTypeOf(first, first);
 }
 
-function widen(left: Meeting, right: Meeting): Meeting {
+function widen(left: ComparisonType, right: ComparisonType): ComparisonType {
   if (left === 'json' || right === 'json') return 'json';
   if (left === 'text' || right === 'text') return left === right ? 'text' : 'real';
   if (left === 'real' || right === 'real') return 'real';
@@ -384,11 +393,11 @@ const between: FunctionDefinition = {
  * Checks, without inserting casts, that the value has the same comparison type with every item. This holds for most
  * long lists.
  */
-function meetsAllAlike(value: Expression, items: readonly Expression[]): boolean {
-  const meetingWith = (item: Expression): Meeting =>
+function hasOneComparisonType(value: Expression, items: readonly Expression[]): boolean {
+  const meetingWith = (item: Expression): ComparisonType =>
     isTemporal(value.type.class) || isTemporal(item.type.class)
-      ? commonMeeting([value, item], ' IN ')
-      : meetingOf(value, item);
+      ? commonComparisonType([value, item], ' IN ')
+      : comparisonTypeOf(value, item);
   const first = meetingWith(items[0]!);
   return items.every((item) => item.type.class === 'null' || meetingWith(item) === first);
 }
@@ -403,7 +412,7 @@ const inList: FunctionDefinition = {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
     const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');
-    if (areAlike || meetsAllAlike(value, items)) return call('in', listComparable(args, ' IN ', options));
+    if (areAlike || hasOneComparisonType(value, items)) return call('in', listComparable(args, ' IN ', options));
     const pairs = items.map((item) => listComparable([value, item], ' IN ', options));
     const classes = new Set(pairs.filter((_, i) => items[i]!.type.class !== 'null').map(([left]) => left!.type.class));
     if (classes.size > 1)

@@ -43,11 +43,11 @@ function control(spec: ControlSpec): FunctionDefinition {
 
 /** IF and CASE return BIT values as bytes. The other functions return them as numbers. */
 function inDigits(type: FieldType): FieldType {
-  return type.name === 'bit' ? { ...type, inDigits: true } : withoutZeros(type);
+  return type.name === 'bit' ? { ...type, inDigits: true } : withoutYearZerofill(type);
 }
 
 /** Only a YEAR column displays the year 0 as 0000. */
-function withoutZeros(type: FieldType): FieldType {
+function withoutYearZerofill(type: FieldType): FieldType {
   return type.name === 'year' ? { ...type, zerofill: false } : type;
 }
 
@@ -60,7 +60,7 @@ function aggregatedCall(
   nullable?: boolean,
 ): Expression {
   const { type: common, coercibility } = aggregateTypes(values, name, options);
-  const type = name === 'if' ? withoutZeros(common) : inDigits(common);
+  const type = name === 'if' ? withoutYearZerofill(common) : inDigits(common);
   return {
     kind: 'call',
     name,
@@ -146,7 +146,7 @@ const caseFunction = control({
     const conditions = args.filter((_, i) => i % 2 === 0 && i + 1 < args.length).map(branchCondition);
     const values = args.filter((_, i) => i % 2 === 1 || i + 1 === args.length);
     const { type: common, coercibility } = aggregateTypes(values, 'case', options);
-    const type = withoutZeros(common);
+    const type = withoutYearZerofill(common);
     const merged: Expression[] = [];
     values.forEach((value, i) => {
       if (i < conditions.length) merged.push(conditions[i]!);

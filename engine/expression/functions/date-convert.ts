@@ -36,7 +36,7 @@ import { dateTimeOfFields, formatKind, microsOfFields, parseWithFormat } from '.
 import { plusTime } from './date-arithmetic.ts';
 
 /** The maximum output length of each format specifier. */
-const MARK_LENGTHS: Readonly<Record<string, number>> = {
+const SPECIFIER_LENGTHS: Readonly<Record<string, number>> = {
   M: 64,
   W: 64,
   D: 4,
@@ -57,7 +57,7 @@ const TWO_DIGITS = 'uUvVymdhiIlpSsce';
 function formattedLength(format: string): number {
   let length = 0;
   for (const [, mark] of format.matchAll(/%([\s\S])|[\s\S]/gu))
-    length += mark === undefined ? 1 : (MARK_LENGTHS[mark] ?? (TWO_DIGITS.includes(mark) ? 2 : 1));
+    length += mark === undefined ? 1 : (SPECIFIER_LENGTHS[mark] ?? (TWO_DIGITS.includes(mark) ? 2 : 1));
   return length;
 }
 

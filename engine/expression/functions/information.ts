@@ -7,7 +7,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { converter } from '../cast/cast.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
-import { isFixed } from '../cast/operand-cast.ts';
+import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { coercibilityOf, jsonCollation } from '../collation-aggregation.ts';
 import { liftMany, liftNullary, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
@@ -284,7 +284,7 @@ const nameConst: FunctionDefinition = {
   minArgs: 2,
   maxArgs: 2,
   resolve: ([name, value]) => {
-    if (!isFixed(name!) || !isFixed(value!)) throw sqlErrors.wrongArguments('NAME_CONST');
+    if (!isRuntimeConstant(name!) || !isRuntimeConstant(value!)) throw sqlErrors.wrongArguments('NAME_CONST');
     return value!;
   },
 };

@@ -13,7 +13,7 @@ import { type JsonMember, type JsonResponse, jsonMemberReader } from '../assignm
 import { castToText } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import { strictly } from '../derived-evaluation.ts';
+import { withStrictMode } from '../derived-evaluation.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -92,7 +92,7 @@ export const jsonValue: FunctionDefinition = {
       unfit: () => sqlErrors.dataOutOfRange(shownName(type), NAME),
     });
     return liftMany({ type, pure: true }, args.slice(0, 2), 'propagate', (context, [document, path]) => {
-      const strict = strictly(context);
+      const strict = withStrictMode(context);
       let found: readonly JsonNode[];
       try {
         found = selectJson(rootOf(document as Datum, context), parseJsonPath(path as string));

@@ -92,7 +92,7 @@ function quoteResult(argument: Expression | undefined): ResultShape {
 }
 
 /** Returns the legs of a path, and throws error 3149 if it can match several values. */
-function singlePlace(path: JsonPath): readonly PathLeg[] {
+function legsWithoutWildcards(path: JsonPath): readonly PathLeg[] {
   if (path.isMulti) throw sqlErrors.invalidJsonPathWildcard();
   return path.legs;
 }
@@ -115,7 +115,7 @@ function pairwise(
       for (let i = 1; i < args.count; i += 2) {
         const path = args.path(i);
         if (root === undefined || path === undefined) return null;
-        root = change(root, singlePlace(path), args.node(i + 1) ?? null);
+        root = change(root, legsWithoutWildcards(path), args.node(i + 1) ?? null);
       }
       return answer(root);
     },
@@ -136,7 +136,7 @@ const jsonRemove = jsonFunction({
   evaluate: (args) => {
     let root = args.node(0) as JsonNode;
     for (let i = 1; i < args.count; i++) {
-      const legs = singlePlace(args.path(i) as JsonPath);
+      const legs = legsWithoutWildcards(args.path(i) as JsonPath);
       if (legs.length === 0) throw sqlErrors.jsonVacuousPath();
       root = removeJson(root, legs);
     }

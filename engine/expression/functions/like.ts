@@ -16,8 +16,8 @@ import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { classMatcher } from '../text/class-matcher.ts';
 import { indexOfText } from '../text/find-characters.ts';
-import { ANY_CHARACTER, ANY_SEQUENCE, type Element, fitsPattern } from '../text/wildcards.ts';
-import { needsRoom } from '../working-memory.ts';
+import { ANY_CHARACTER, ANY_SEQUENCE, type Element, matchesPattern } from '../text/wildcards.ts';
+import { needsMemoryCheck } from '../working-memory.ts';
 
 type Matcher = (text: string) => boolean;
 
@@ -100,10 +100,10 @@ function literalMatcher(elements: readonly Element[]): Matcher | undefined {
 
 function generalMatcher(elements: readonly Element[], collation: Collation): Matcher {
   const equal = (left: string, right: string) => left === right || collation.equalCharacters(left, right);
-  return (text) => fitsPattern(hasNoPairs(text) ? text : [...text], elements, equal);
+  return (text) => matchesPattern(hasNoSurrogatePairs(text) ? text : [...text], elements, equal);
 }
 
-function hasNoPairs(text: string): boolean {
+function hasNoSurrogatePairs(text: string): boolean {
   return !/[\ud800-\udbff]/.test(text);
 }
 
@@ -143,7 +143,7 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
   const mark = call.args[2];
   const escapeIsConstant = mark === undefined || mark.kind === 'constant';
   const constantEscape = escapeIsConstant ? escapeOf(mark?.kind === 'constant' ? mark.value : undefined) : '';
-  if (pattern.kind === 'constant' && pattern.value !== null && escapeIsConstant && !needsRoom(pattern.type)) {
+  if (pattern.kind === 'constant' && pattern.value !== null && escapeIsConstant && !needsMemoryCheck(pattern.type)) {
     const matches = likeMatcher(plain(pattern.value), constantEscape, collation);
     return lift1(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
   }

@@ -9,7 +9,7 @@ import { DEPENDS_ON_SETTINGS } from '../function-traits.ts';
 import { bigintType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
-const SHORTEST = 4;
+const MIN_LENGTH = 4;
 const POLICIES = { LOW: 50, MEDIUM: 75, STRONG: 100 } as const;
 
 /** Returns the value of `validate_password.NAME`. */
@@ -22,7 +22,7 @@ export type PasswordSetting = (name: string) => Datum;
 function passwordStrength(password: string, user: string, setting: PasswordSetting): number {
   const characters = [...password];
   const isName = user !== '' && (password === user || characters.toReversed().join('') === user);
-  if (characters.length < SHORTEST || (isName && setting('check_user_name') === 1)) return 0;
+  if (characters.length < MIN_LENGTH || (isName && setting('check_user_name') === 1)) return 0;
   if (characters.length < Number(setting('length'))) return 25;
   const has = (kind: RegExp, count: string): boolean =>
     characters.filter((character) => kind.test(character)).length >= Number(setting(count));
@@ -34,7 +34,7 @@ function passwordStrength(password: string, user: string, setting: PasswordSetti
   if (!isMixed) return POLICIES.LOW;
   const lower = password.toLowerCase();
   const words = String(setting('dictionary') ?? '').split(';');
-  const hasWord = words.some((word) => word.length >= SHORTEST && lower.includes(word.toLowerCase()));
+  const hasWord = words.some((word) => word.length >= MIN_LENGTH && lower.includes(word.toLowerCase()));
   return hasWord ? POLICIES.MEDIUM : POLICIES.STRONG;
 }
 

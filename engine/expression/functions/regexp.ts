@@ -15,7 +15,7 @@ import type { CallExpression, Expression } from '../expression.ts';
 import { MATCHES_PATTERN } from '../function-traits.ts';
 import type { Limits } from '../regex/machine.ts';
 import type { Flags } from '../regex/pattern-reader.ts';
-import { type Found, Regex, type Search } from '../regex/regex.ts';
+import { Regex, type RegexMatch, type Search } from '../regex/regex.ts';
 import { replacementOf } from '../regex/replacement.ts';
 import { bigintType, booleanType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { codePointLength, unitIndex } from '../text/code-points.ts';
@@ -152,13 +152,13 @@ function checkPosition(name: string, position: Datum | undefined): void {
 }
 
 /** Returns where to search for the next match. After an empty match, the search advances by one character. */
-function nextSearchIndex(text: string, { start, end }: Found): number {
+function nextSearchIndex(text: string, { start, end }: RegexMatch): number {
   if (end > start) return end;
   return end + ((text.codePointAt(end) ?? 0) > 0xffff ? 2 : 1);
 }
 
 /** Returns match number `occurrence`, searching from index `from`. */
-function nthMatch({ text, search }: Subject, from: number, occurrence: Datum | undefined): Found | undefined {
+function nthMatch({ text, search }: Subject, from: number, occurrence: Datum | undefined): RegexMatch | undefined {
   let left = occurrence === undefined ? 1 : Math.max(1, Number(occurrence));
   for (let found = search.find(from); found !== undefined; found = search.find(nextSearchIndex(text, found))) {
     if (--left === 0) return found;

@@ -2,7 +2,7 @@
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { asKind, fromWebMercator, hasRightRings, toWebMercator } from '../../geometry/convert.ts';
-import { dimensionOf, isWhole, mapPositions, SHAPE_KINDS, type ShapeKind } from '../../geometry/shape.ts';
+import { dimensionOf, isWellFormed, mapPositions, SHAPE_KINDS, type ShapeKind } from '../../geometry/shape.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import {
   bytesOf,
@@ -26,7 +26,7 @@ const transform = spatial('st_transform', [2, 2], geometryType, (name, value, ta
   if (!TRANSFORMABLE.has(srid)) throw spatialErrors.notTransformed('from', srid);
   if (!TRANSFORMABLE.has(system.srid)) throw spatialErrors.notTransformed('to', system.srid);
   const moved = mapPositions(shape, system.isGeographic ? fromWebMercator : toWebMercator);
-  if (!isWhole(moved)) throw spatialErrors.invalidData(name);
+  if (!isWellFormed(moved)) throw spatialErrors.invalidData(name);
   checkDegrees(name, moved, system);
   return bytesOf(system.srid, moved);
 });

@@ -7,7 +7,7 @@ import { defaultCollation } from '../../charset/collations.ts';
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { geoJson, readGeoJson, rounded } from '../../geometry/geojson.ts';
-import { boxOf, isWhole, type Position, type Shape, type ShapeKind } from '../../geometry/shape.ts';
+import { boxOf, isWellFormed, type Position, type Shape, type ShapeKind } from '../../geometry/shape.ts';
 import { readGeometry, readWkb, writeWkb } from '../../geometry/wkb.ts';
 import { readWkt, writeWkt } from '../../geometry/wkt.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
@@ -108,7 +108,7 @@ function constructorOf(name: string, kind: ShapeKind, part: ShapeKind | undefine
       return geometry.shape;
     });
     const shape = assembled(kind, parts);
-    if (!isWhole(shape)) throw spatialErrors.invalidData(name);
+    if (!isWellFormed(shape)) throw spatialErrors.invalidData(name);
     return bytesOf(srid ?? 0, shape);
   });
 }
@@ -206,7 +206,7 @@ const geoHash = spatial(
 );
 
 /** Decodes a geohash to the coordinates with the fewest decimal digits inside its cell. */
-function placeOf(name: string, hash: string): Position {
+function decodeGeohash(name: string, hash: string): Position {
   const ranges: [number, number][] = [
     [-180, 180],
     [-90, 90],
@@ -231,11 +231,11 @@ function placeOf(name: string, hash: string): Position {
   }) as unknown as Position;
 }
 
-const placeReaders = [
-  spatial('st_longfromgeohash', [1, 1], numberType, (name, hash) => placeOf(name, textOf(hash as Value))[0]),
-  spatial('st_latfromgeohash', [1, 1], numberType, (name, hash) => placeOf(name, textOf(hash as Value))[1]),
+const geohashDecoders = [
+  spatial('st_longfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash as Value))[0]),
+  spatial('st_latfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash as Value))[1]),
   spatial('st_pointfromgeohash', [2, 2], pointType, (name, hash, srid) =>
-    bytesOf(sridOf(name, srid), { kind: 'point', at: placeOf(name, textOf(hash as Value)) }),
+    bytesOf(sridOf(name, srid), { kind: 'point', at: decodeGeohash(name, textOf(hash as Value)) }),
   ),
 ];
 
@@ -257,5 +257,5 @@ export const spatialIoFunctions: readonly FunctionDefinition[] = [
   asGeoJson,
   fromGeoJson,
   geoHash,
-  ...placeReaders,
+  ...geohashDecoders,
 ];

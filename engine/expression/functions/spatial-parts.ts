@@ -126,7 +126,7 @@ function wholeLength(shape: Shape, isGeographic: boolean): number | undefined {
 }
 
 /** Returns the point at `distance` along a line. */
-function placeAt(points: readonly Position[], distance: number): Position {
+function pointAtDistance(points: readonly Position[], distance: number): Position {
   let left = distance;
   for (let i = 1; i < points.length; i++) {
     const [from, to] = [points[i - 1] as Position, points[i] as Position];
@@ -147,13 +147,13 @@ const interpolated = (name: string, isShare: boolean): FunctionDefinition =>
     const length = lengthOf(points);
     const distance = isShare ? Number(amount) * length : Number(amount);
     if (!(distance >= 0 && distance <= length)) throw sqlErrors.dataOutOfRange('Distance', name);
-    return bytesOf(geometry.srid, { kind: 'point', at: placeAt(points, distance) });
+    return bytesOf(geometry.srid, { kind: 'point', at: pointAtDistance(points, distance) });
   });
 
 /** The limit on interpolated points times line vertices. More would block the event loop for too long. */
 const MAX_INTERPOLATED = 1_000_000;
 
-const everyShare = spatial('st_lineinterpolatepoints', [2, 2], geometryType, (name, value, amount) => {
+const lineInterpolatePoints = spatial('st_lineinterpolatepoints', [2, 2], geometryType, (name, value, amount) => {
   const geometry = onPlane(name, value);
   const { points } = ofKind(name, geometry, 'linestring');
   const share = Number(amount);
@@ -163,7 +163,7 @@ const everyShare = spatial('st_lineinterpolatepoints', [2, 2], geometryType, (na
   const step = share * lengthOf(points);
   const parts = Array.from(
     { length: count },
-    (_, at): Shape => ({ kind: 'point', at: placeAt(points, (at + 1) * step) }),
+    (_, at): Shape => ({ kind: 'point', at: pointAtDistance(points, (at + 1) * step) }),
   );
   return bytesOf(geometry.srid, { kind: 'multipoint', parts });
 });
@@ -253,6 +253,6 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
     return bytesOf(id, mapPositions(shape, swapped));
   }),
   interpolated('st_lineinterpolatepoint', true),
-  everyShare,
+  lineInterpolatePoints,
   interpolated('st_pointatdistance', false),
 ];

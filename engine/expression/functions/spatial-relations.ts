@@ -63,18 +63,19 @@ function supported<T>(name: string, a: Shape, b: Shape, result: T | undefined): 
 /** Returns whether the box `a` lies inside `b` on both axes. */
 const within = (a: Box, b: Box): boolean =>
   a.minX >= b.minX && a.maxX <= b.maxX && a.minY >= b.minY && a.maxY <= b.maxY;
-const meet = (a: Box, b: Box): boolean => a.minX <= b.maxX && b.minX <= a.maxX && a.minY <= b.maxY && b.minY <= a.maxY;
+const boxesIntersect = (a: Box, b: Box): boolean =>
+  a.minX <= b.maxX && b.minX <= a.maxX && a.minY <= b.maxY && b.minY <= a.maxY;
 const equal = (a: Box, b: Box): boolean => within(a, b) && within(b, a);
 /** Returns whether the interiors of two intervals intersect. The interior of a single point is that point. */
 const overlaps = (low1: number, high1: number, low2: number, high2: number): boolean => {
   if (low1 === high1) return low2 === high2 ? low1 === low2 : low1 > low2 && low1 < high2;
   return low2 === high2 ? low2 > low1 && low2 < high1 : Math.max(low1, low2) < Math.min(high1, high2);
 };
-const share = (a: Box, b: Box): boolean =>
+const interiorsIntersect = (a: Box, b: Box): boolean =>
   overlaps(a.minX, a.maxX, b.minX, b.maxX) && overlaps(a.minY, a.maxY, b.minY, b.maxY);
-const sizeOf = ({ minX, minY, maxX, maxY }: Box): number => (maxX > minX ? 1 : 0) + (maxY > minY ? 1 : 0);
+const boxDimension = ({ minX, minY, maxX, maxY }: Box): number => (maxX > minX ? 1 : 0) + (maxY > minY ? 1 : 0);
 
-function boxes(name: string, check: (left: Box, right: Box) => boolean): FunctionDefinition {
+function mbrFunction(name: string, check: (left: Box, right: Box) => boolean): FunctionDefinition {
   return spatial(name, [2, 2], truthType, (_name, left, right) => {
     const onSphere = isGeographic(name, left);
     const [a, b] = pair(name, left, right).map(onSphere ? boxOnSphere : boxOf);
@@ -151,15 +152,18 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
   relation('st_touches', 'touches'),
   relation('st_crosses', 'crosses'),
   relation('st_overlaps', 'overlaps'),
-  boxes('mbrcontains', (a, b) => within(b, a) && share(a, b)),
-  boxes('mbrwithin', (a, b) => within(a, b) && share(a, b)),
-  boxes('mbrcovers', (a, b) => within(b, a)),
-  boxes('mbrcoveredby', within),
-  boxes('mbrequals', equal),
-  boxes('mbrintersects', meet),
-  boxes('mbrdisjoint', (a, b) => !meet(a, b)),
-  boxes('mbrtouches', (a, b) => meet(a, b) && !share(a, b) && !equal(a, b)),
-  boxes('mbroverlaps', (a, b) => share(a, b) && sizeOf(a) === sizeOf(b) && !within(a, b) && !within(b, a)),
+  mbrFunction('mbrcontains', (a, b) => within(b, a) && interiorsIntersect(a, b)),
+  mbrFunction('mbrwithin', (a, b) => within(a, b) && interiorsIntersect(a, b)),
+  mbrFunction('mbrcovers', (a, b) => within(b, a)),
+  mbrFunction('mbrcoveredby', within),
+  mbrFunction('mbrequals', equal),
+  mbrFunction('mbrintersects', boxesIntersect),
+  mbrFunction('mbrdisjoint', (a, b) => !boxesIntersect(a, b)),
+  mbrFunction('mbrtouches', (a, b) => boxesIntersect(a, b) && !interiorsIntersect(a, b) && !equal(a, b)),
+  mbrFunction(
+    'mbroverlaps',
+    (a, b) => interiorsIntersect(a, b) && boxDimension(a) === boxDimension(b) && !within(a, b) && !within(b, a),
+  ),
   combination('st_union', 'union'),
   combination('st_intersection', 'intersection'),
   combination('st_difference', 'difference'),

@@ -7,7 +7,7 @@ import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castTo, castToText, inCollation } from '../cast/implicit-cast.ts';
-import { isFixed } from '../cast/operand-cast.ts';
+import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { liftMany } from '../compiled-node.ts';
@@ -46,7 +46,7 @@ const sameLength = textResult(({ originals }) => lengthOf(originals[0]));
 const COUNT = bigintType(false, 11);
 const LENGTH = bigintType(false, 10);
 /** The type of a position in a list. */
-const PLACE = bigintType(false, 3);
+const LIST_POSITION_TYPE = bigintType(false, 3);
 
 /** Returns the value of an integer constant, for computing result lengths. */
 function constantOr(expression: Expression | undefined, otherwise: number): number {
@@ -255,7 +255,7 @@ function sameCharacter(collation: Collation, left: string, right: string): boole
 }
 
 /** Casts the string arguments, which are compared with each other, to their aggregated collation. */
-function compared(definition: FunctionDefinition): FunctionDefinition {
+function withCommonCollation(definition: FunctionDefinition): FunctionDefinition {
   return {
     ...definition,
     resolve: (args, options) => {
@@ -383,7 +383,7 @@ const field: FunctionDefinition = {
   maxArgs: Number.POSITIVE_INFINITY,
   traits: IMMUTABLE,
   resolve: (args, options) => {
-    const type = withNullable(PLACE, false);
+    const type = withNullable(LIST_POSITION_TYPE, false);
     if (!args.some((arg) => isNumeric(arg.type.class))) {
       const { collation } = aggregateCollations(args, 'field', options, true);
       return { kind: 'call', name: 'field', args: args.map((arg) => castTo(arg, 'text', collation)), type };
@@ -403,12 +403,12 @@ const field: FunctionDefinition = {
   },
 };
 
-const findInList = compared(
+const findInList = withCommonCollation(
   scalar({
     name: 'find_in_set',
     traits: IMMUTABLE,
     args: ['text', 'text'],
-    result: nullableWithArguments(PLACE),
+    result: nullableWithArguments(LIST_POSITION_TYPE),
     bind: (call) => {
       const collation = comparisonCollation(call);
       return (_context, needle, list) => {
@@ -428,7 +428,7 @@ const findInSet: FunctionDefinition = {
   resolve: (args, options) => {
     const [needle, list] = args as [Expression, Expression];
     const place = findInList.resolve(args, options);
-    if (list.kind !== 'column' || list.type.class !== 'set' || !isFixed(needle)) return place;
+    if (list.kind !== 'column' || list.type.class !== 'set' || !isRuntimeConstant(needle)) return place;
     const value = list.type.elements.join(',');
     const type = stringType(value.length, list.type.collation);
     const defined = findInList.resolve([needle, { kind: 'constant', value, type, coercibility: 2 }], options);
@@ -584,6 +584,6 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   findInSet,
   makeSet,
   exportSet,
-  compared(strcmp),
+  withCommonCollation(strcmp),
   quote,
 ];

@@ -34,7 +34,7 @@ import {
 } from '../result-types.ts';
 import { nullableWithArguments, scalar, variadicWithNulls } from '../scalar.ts';
 import { codePointLength } from '../text/code-points.ts';
-import { ENGLISH_MARKS, type NumberMarks, numberMarksIn, withMarks } from '../text/number-marks.ts';
+import { ENGLISH_SEPARATORS, type NumberSeparators, numberSeparatorsIn, withSeparators } from '../text/number-marks.ts';
 import { numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isNumeric } from './type-groups.ts';
@@ -299,7 +299,7 @@ const isUuid = scalar({
   evaluate: (_context, text) => (parseUuid(text) === undefined ? 0 : 1),
 });
 
-function noAddress(context: EvaluationContext, kind: string, value: string, name: string): null {
+function reportInvalidAddress(context: EvaluationContext, kind: string, value: string, name: string): null {
   reportDataError(context, sqlErrors.wrongValueForFunction(kind, value, name));
   return null;
 }
@@ -312,7 +312,7 @@ const inetAton = scalar({
   evaluate: (context, text) => {
     const parts = text.split('.');
     if (parts.length > 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256)) {
-      return noAddress(context, 'string', `'${text}'`, 'inet_aton');
+      return reportInvalidAddress(context, 'string', `'${text}'`, 'inet_aton');
     }
     const last = Number(parts.pop());
     return parts.reduce((sum, part, i) => sum + Number(part) * 256 ** (3 - i), last);
@@ -326,7 +326,7 @@ const inetNtoa = scalar({
   result: (request) => withNullable(ascii(31)(request), true),
   bind: (call) => (context, value) => {
     if (value < 0 || value > 0xffffffff)
-      return noAddress(context, 'integer', printExpression(call.args[0]!, true), 'inet_ntoa');
+      return reportInvalidAddress(context, 'integer', printExpression(call.args[0]!, true), 'inet_ntoa');
     const number = Number(value);
     return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join('.');
   },
@@ -393,7 +393,7 @@ const inet6Aton = scalar({
   evaluate: (context, text) => {
     const bytes = parseInet6(text);
     if (bytes !== undefined) return bytes;
-    return noAddress(context, 'string', `'${text}'`, 'inet6_aton');
+    return reportInvalidAddress(context, 'string', `'${text}'`, 'inet6_aton');
   },
 });
 
@@ -441,7 +441,7 @@ const format: FunctionDefinition = {
     result: ascii(64),
     evaluate: (context: EvaluationContext, value: Decimal, digits: Int, locale?: string) => {
       const scale = Math.min(Math.max(Number(digits), 0), 30);
-      return withMarks(value.round(scale).toString(), localeMarks(context, locale));
+      return withSeparators(value.round(scale).toString(), localeMarks(context, locale));
     },
   }),
   resolve: (args, options) => {
@@ -473,11 +473,11 @@ function localeName(locale: Expression, collation: Collation): Expression {
   return { kind: 'call', name: 'ifnull', args: [name, { kind: 'constant', value: 'NULL', type }], type };
 }
 
-function localeMarks(context: EvaluationContext, locale: string | undefined): NumberMarks {
-  if (locale === undefined) return ENGLISH_MARKS;
-  const marks = numberMarksIn(locale);
+function localeMarks(context: EvaluationContext, locale: string | undefined): NumberSeparators {
+  if (locale === undefined) return ENGLISH_SEPARATORS;
+  const marks = numberSeparatorsIn(locale);
   if (marks === undefined) context.warnError(sqlErrors.unknownLocale(locale));
-  return marks ?? ENGLISH_MARKS;
+  return marks ?? ENGLISH_SEPARATORS;
 }
 
 const SOUNDEX_CODES = '01230120022455012623010202';

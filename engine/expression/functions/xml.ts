@@ -4,7 +4,7 @@ import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.t
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
-import { isFixed } from '../cast/operand-cast.ts';
+import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -37,7 +37,7 @@ function xmlFunction(
     maxArgs: count,
     traits: IMMUTABLE,
     resolve: (args, options) => {
-      if (!isFixed(args[1]!)) throw sqlErrors.unknownError('Only constant XPATH queries are supported');
+      if (!isRuntimeConstant(args[1]!)) throw sqlErrors.unknownError('Only constant XPATH queries are supported');
       const { collation } = aggregateCollations(args, name, options, false);
       const type = withNullable(stringType(UNKNOWN_LENGTH, collation), true);
       return { kind: 'call', name, args: args.map((arg) => castToText(arg, collation)), type };

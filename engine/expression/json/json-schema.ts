@@ -21,12 +21,12 @@ export interface SchemaFailure {
 }
 
 /** A subschema and its JSON pointer. */
-interface Place {
+interface SchemaLocation {
   readonly schema: JsonObject;
   readonly at: string;
 }
 
-const ANYTHING: Place = { schema: new Map(), at: '#' };
+const EMPTY_SCHEMA: SchemaLocation = { schema: new Map(), at: '#' };
 const FLAGS = { ignoreCase: false, multiline: false, dotAll: false, unixLines: false, comments: false };
 /** How many of the subschemas must be satisfied for each keyword. */
 const COMBINATIONS: readonly (readonly [string, (valid: number, all: number) => boolean])[] = [
@@ -100,7 +100,7 @@ export class JsonSchema {
     return this.#check(document, '#', { schema: this.#root, at: '#' });
   }
 
-  #isValid(node: JsonNode, place: Place): boolean {
+  #isValid(node: JsonNode, place: SchemaLocation): boolean {
     return this.#check(node, '#', place) === undefined;
   }
 
@@ -110,7 +110,7 @@ export class JsonSchema {
     return regex && regex.search(text, this.#limits).find(0) !== undefined;
   }
 
-  #check(node: JsonNode, document: string, given: Place): SchemaFailure | undefined {
+  #check(node: JsonNode, document: string, given: SchemaLocation): SchemaFailure | undefined {
     const place = this.#resolved(given);
     if (place === given) return this.#find(node, document, place);
     const key = `${document} ${place.at}`;
@@ -121,7 +121,7 @@ export class JsonSchema {
     return this.#referred.get(key);
   }
 
-  #find(node: JsonNode, document: string, place: Place): SchemaFailure | undefined {
+  #find(node: JsonNode, document: string, place: SchemaLocation): SchemaFailure | undefined {
     const { schema, at } = place;
     const failed = (keyword: string): SchemaFailure => ({ keyword, schema: at, document });
     const type = schema.get('type');
@@ -136,7 +136,7 @@ export class JsonSchema {
     return typeof keyword === 'string' ? failed(keyword) : keyword;
   }
 
-  #resolved(given: Place): Place {
+  #resolved(given: SchemaLocation): SchemaLocation {
     let place = given;
     for (let i = 0; i < MAX_REFERENCES; i++) {
       const reference = place.schema.get('$ref');
@@ -147,10 +147,10 @@ export class JsonSchema {
         if (target !== undefined && isJsonObject(target)) target = target.get(key);
         else target = target !== undefined && isJsonArray(target) ? target[Number(key)] : undefined;
       }
-      if (target === undefined || !isJsonObject(target)) return ANYTHING;
+      if (target === undefined || !isJsonObject(target)) return EMPTY_SCHEMA;
       place = { schema: target, at: reference };
     }
-    return ANYTHING;
+    return EMPTY_SCHEMA;
   }
 
   /** Checks the keywords for numbers and strings, and returns the one that fails. */
@@ -175,7 +175,7 @@ export class JsonSchema {
     return typeof pattern === 'string' && this.#matches(pattern, node) === false ? 'pattern' : undefined;
   }
 
-  #combined(node: JsonNode, { schema, at }: Place): string | undefined {
+  #combined(node: JsonNode, { schema, at }: SchemaLocation): string | undefined {
     const values = schema.get('enum');
     if (values !== undefined && isJsonArray(values) && !values.some((value) => compareJson(value, node) === 0))
       return 'enum';
@@ -193,15 +193,15 @@ export class JsonSchema {
       : undefined;
   }
 
-  #inArray(node: JsonArray, document: string, { schema, at }: Place): SchemaFailure | string | undefined {
+  #inArray(node: JsonArray, document: string, { schema, at }: SchemaLocation): SchemaFailure | string | undefined {
     const [items, others] = [schema.get('items'), schema.get('additionalItems')];
     for (const [i, item] of node.entries()) {
       const own = `${document}/${i}`;
-      let place = ANYTHING;
+      let place = EMPTY_SCHEMA;
       if (items !== undefined && isJsonObject(items)) place = { schema: items, at: `${at}/items` };
       else if (items !== undefined && isJsonArray(items)) {
         const one = items[i];
-        if (one !== undefined) place = isJsonObject(one) ? { schema: one, at: `${at}/items/${i}` } : ANYTHING;
+        if (one !== undefined) place = isJsonObject(one) ? { schema: one, at: `${at}/items/${i}` } : EMPTY_SCHEMA;
         else if (others === false) return { keyword: 'additionalItems', schema: at, document: own };
         else if (others !== undefined && isJsonObject(others)) place = { schema: others, at: `${at}/additionalItems` };
       }
@@ -215,7 +215,7 @@ export class JsonSchema {
     return most !== undefined && node.length > most ? 'maxItems' : undefined;
   }
 
-  #inObject(node: JsonObject, document: string, place: Place): SchemaFailure | string | undefined {
+  #inObject(node: JsonObject, document: string, place: SchemaLocation): SchemaFailure | string | undefined {
     const { schema, at } = place;
     for (const [key, value] of node) {
       const failure = this.#checkMember(key, value, `${document}/${escaped(key)}`, place);
@@ -240,7 +240,12 @@ export class JsonSchema {
   }
 
   /** Checks a member against the schema for its name and against those of all patterns that its name matches. */
-  #checkMember(key: string, value: JsonNode, document: string, { schema, at }: Place): SchemaFailure | undefined {
+  #checkMember(
+    key: string,
+    value: JsonNode,
+    document: string,
+    { schema, at }: SchemaLocation,
+  ): SchemaFailure | undefined {
     const byPattern = this.#patternSchemas(key, schema);
     const own = ownSchema(key, { schema, at });
     const others = schema.get('additionalProperties');
@@ -267,15 +272,16 @@ export class JsonSchema {
 }
 
 /** Returns the schema of a declared property. Names listed in `required` or `dependencies` count as declared too. */
-function ownSchema(key: string, { schema, at }: Place): Place | undefined {
+function ownSchema(key: string, { schema, at }: SchemaLocation): SchemaLocation | undefined {
   const [properties, required, dependencies] = ['properties', 'required', 'dependencies'].map((name) =>
     schema.get(name),
   );
   const own = properties !== undefined && isJsonObject(properties) ? properties.get(key) : undefined;
-  if (own !== undefined) return isJsonObject(own) ? { schema: own, at: `${at}/properties/${escaped(key)}` } : ANYTHING;
+  if (own !== undefined)
+    return isJsonObject(own) ? { schema: own, at: `${at}/properties/${escaped(key)}` } : EMPTY_SCHEMA;
   const isRequired = required !== undefined && isJsonArray(required) && required.includes(key);
   const isDepended = dependencies !== undefined && isJsonObject(dependencies) && dependencies.has(key);
-  return isRequired || isDepended ? ANYTHING : undefined;
+  return isRequired || isDepended ? EMPTY_SCHEMA : undefined;
 }
 
 function regexOf(pattern: string): Regex | undefined {

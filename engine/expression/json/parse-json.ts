@@ -91,7 +91,7 @@ class Parser {
     if (depth > MAX_JSON_DEPTH) throw sqlErrors.jsonDocumentTooDeep();
     const character = this.#text[this.#at];
     this.#sizeBytes += character === '{' || character === '[' ? CONTAINER_BYTES : VALUE_BYTES;
-    if (this.#sizeBytes > this.#roomBytes) this.#askForRoom();
+    if (this.#sizeBytes > this.#roomBytes) this.#checkMemory();
     switch (character) {
       case '{':
         return this.#object(depth);
@@ -110,7 +110,7 @@ class Parser {
     }
   }
 
-  #askForRoom(): void {
+  #checkMemory(): void {
     if (this.#memory !== undefined) checkMemoryFor(this.#memory, this.#sizeBytes);
     this.#roomBytes += STEP_BYTES;
   }

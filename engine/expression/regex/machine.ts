@@ -51,13 +51,13 @@ export interface Limits {
 export class Machine {
   readonly #program: op.Program;
   readonly #registers: Int32Array;
-  #mostBranches = 0;
+  #maxBranches = 0;
   /** The branch count at which the limits are checked next. */
-  #lookAt = 0;
+  #nextLimitCheck = 0;
   #mustPause = false;
   /** The program counter at which a paused match resumes. */
   #resumePc = 0;
-  #mostFrames = 0;
+  #maxFrames = 0;
   #stack = new Int32Array(64 * FRAME);
   #height = 0;
   #branches = 0;
@@ -70,10 +70,10 @@ export class Machine {
 
   /** Starts a new budget, which covers all matches in one string. */
   begin({ ticks, stackBytes }: Limits): void {
-    this.#mostBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
-    this.#lookAt = Math.min(this.#mostBranches, LONG_BRANCHES);
+    this.#maxBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
+    this.#nextLimitCheck = Math.min(this.#maxBranches, LONG_BRANCHES);
     this.#mustPause = false;
-    this.#mostFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
+    this.#maxFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
     this.#branches = 0;
     this.#steps = 0;
     if (this.#stack.length > KEPT_FRAMES * FRAME) this.#stack = new Int32Array(KEPT_FRAMES * FRAME);
@@ -188,11 +188,11 @@ export class Machine {
           pc += 2;
           break;
         case op.CUT:
-          this.#forget(registers[a] as number);
+          this.#dropBranches(registers[a] as number);
           pc += 2;
           break;
         case op.CUT_BACK:
-          this.#forget(registers[a] as number);
+          this.#dropBranches(registers[a] as number);
           at = registers[b] as number;
           pc += 3;
           break;
@@ -267,10 +267,10 @@ export class Machine {
       }
       this.#branch(exit, at, 0, 0);
     }
-    return this.#round(counter, startRegister, count, at, body);
+    return this.#beginIteration(counter, startRegister, count, at, body);
   }
 
-  #round(counter: number, startRegister: number, count: number, at: number, body: number): number {
+  #beginIteration(counter: number, startRegister: number, count: number, at: number, body: number): number {
     this.#set(counter, count + 1);
     this.#set(startRegister, at);
     return body;
@@ -279,7 +279,7 @@ export class Machine {
   /* ---------------------------------------------------------------- the stack */
 
   #push(tag: number, a: number, b: number, c: number): void {
-    if (this.#height > this.#mostFrames) throw sqlErrors.regexpStackOverflow();
+    if (this.#height > this.#maxFrames) throw sqlErrors.regexpStackOverflow();
     const at = this.#height * FRAME;
     if (at + FRAME > this.#stack.length) {
       const larger = new Int32Array(2 * this.#stack.length);
@@ -299,13 +299,13 @@ export class Machine {
    * string.
    */
   #branch(tag: number, a: number, b: number, c: number): void {
-    if (++this.#branches > this.#lookAt) this.#goOnIfAllowed();
+    if (++this.#branches > this.#nextLimitCheck) this.#checkLimits();
     this.#push(tag, a, b, c);
   }
 
-  #goOnIfAllowed(): void {
-    if (this.#branches > this.#mostBranches) throw sqlErrors.regexpTimeOut();
-    this.#lookAt = Math.min(this.#mostBranches, this.#branches + BRANCHES_PER_PAUSE);
+  #checkLimits(): void {
+    if (this.#branches > this.#maxBranches) throw sqlErrors.regexpTimeOut();
+    this.#nextLimitCheck = Math.min(this.#maxBranches, this.#branches + BRANCHES_PER_PAUSE);
     this.#mustPause = true;
   }
 
@@ -343,13 +343,13 @@ export class Machine {
           const next = matcher.step(text, b);
           if (next < 0) break;
           this.#resumeAt = next;
-          if (c > 1) this.#branch(TAKE_MORE, a, next, c === op.ENDLESS ? c : c - 1);
+          if (c > 1) this.#branch(TAKE_MORE, a, next, c === op.UNBOUNDED ? c : c - 1);
           return a + 4;
         }
         default:
           this.#resumeAt = a;
           if (c === 0) return tag;
-          return this.#again(tag, a, b);
+          return this.#repeatLazyLoop(tag, a, b);
       }
     }
     return -1;
@@ -358,9 +358,9 @@ export class Machine {
   #resumeAt = 0;
 
   /** Runs one more iteration of a lazy loop. */
-  #again(loop: number, at: number, count: number): number {
+  #repeatLazyLoop(loop: number, at: number, count: number): number {
     const { code } = this.#program;
-    return this.#round(code[loop + 1] as number, code[loop + 2] as number, count, at, loop + 7);
+    return this.#beginIteration(code[loop + 1] as number, code[loop + 2] as number, count, at, loop + 7);
   }
 
   /** Backs a greedy loop up to a position where the following instruction could match, and returns that position. */
@@ -390,7 +390,7 @@ export class Machine {
   }
 
   /** Drops the branches above a mark, but keeps the saved register values, which the branches below still need. */
-  #forget(mark: number): void {
+  #dropBranches(mark: number): void {
     const stack = this.#stack;
     let kept = mark;
     for (let i = mark; i < this.#height; i++) {

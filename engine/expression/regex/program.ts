@@ -72,7 +72,7 @@ export const POSITIONS: readonly Position[] = [
 ];
 
 /** The `max` of an unbounded quantifier. */
-export const ENDLESS = 0x7fff_ffff;
+export const UNBOUNDED = 0x7fff_ffff;
 
 const MAX_CODE = 1_000_000;
 
@@ -172,8 +172,8 @@ class Compiler {
         this.#atomic(pattern.body);
         return;
       case 'look':
-        if (pattern.negated) this.#unless(pattern.body, pattern.behind);
-        else this.#look(pattern.body, pattern.behind);
+        if (pattern.negated) this.#negativeLookaround(pattern.body, pattern.behind);
+        else this.#lookaround(pattern.body, pattern.behind);
         return;
       case 'reference':
         this.#add(REFERENCE, pattern.index, pattern.ignoreCase ? 1 : 0);
@@ -197,7 +197,7 @@ class Compiler {
 
   #repeat({ body, min, max, mode }: Extract<Pattern, { kind: 'repeat' }>): void {
     if (max === 0) return;
-    const most = max === Number.POSITIVE_INFINITY ? ENDLESS : max;
+    const most = max === Number.POSITIVE_INFINITY ? UNBOUNDED : max;
     const matcher = matcherOf(body);
     if (matcher !== undefined) {
       const loop = mode === 'greedy' ? GREEDY : mode === 'lazy' ? LAZY : POSSESSIVE;
@@ -208,7 +208,7 @@ class Compiler {
       this.#atomic({ kind: 'repeat', body, min, max, mode: 'greedy' });
       return;
     }
-    if (mode === 'greedy' && min <= 1 && most === ENDLESS && widthOf(body).min > 0) {
+    if (mode === 'greedy' && min <= 1 && most === UNBOUNDED && widthOf(body).min > 0) {
       this.#uncounted(body, min === 1);
       return;
     }
@@ -238,30 +238,30 @@ class Compiler {
     this.#add(CUT, height);
   }
 
-  #look(body: Pattern, behind: boolean): void {
+  #lookaround(body: Pattern, behind: boolean): void {
     const height = this.#registers++;
     const position = this.#registers++;
     this.#add(SAVE, position);
     this.#add(MARK, height);
-    if (behind) this.#behind(body, position);
+    if (behind) this.#lookbehind(body, position);
     else this.emit(body);
     this.#add(CUT_BACK, height, position);
   }
 
-  #unless(body: Pattern, behind: boolean): void {
+  #negativeLookaround(body: Pattern, behind: boolean): void {
     const height = this.#registers++;
     const position = this.#registers++;
     this.#add(SAVE, position);
     this.#add(MARK, height);
     const split = this.#add(SPLIT, 0);
-    if (behind) this.#behind(body, position);
+    if (behind) this.#lookbehind(body, position);
     else this.emit(body);
     this.#add(CUT_FAIL, height);
     this.#code[split + 1] = this.#here;
   }
 
   /** Emits a lookbehind, which tries the body from every start position that could end here. */
-  #behind(body: Pattern, position: number): void {
+  #lookbehind(body: Pattern, position: number): void {
     const { min, max } = widthOf(body);
     const length = this.#registers++;
     this.#add(SET, length, min);

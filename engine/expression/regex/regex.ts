@@ -11,7 +11,7 @@ import type { Flags } from './pattern-reader.ts';
 import { compileProgram, type Program } from './program.ts';
 import { isAnchored } from './syntax.ts';
 
-export interface Found {
+export interface RegexMatch {
   readonly start: number;
   readonly end: number;
   /** The text of each group, starting with the whole match. It is empty for groups that did not participate. */
@@ -23,7 +23,7 @@ export interface Found {
  */
 export interface Search {
   /** Returns the next match at or after `from`. */
-  find(from: number): Found | undefined;
+  find(from: number): RegexMatch | undefined;
 }
 
 interface MachineSearch {
@@ -71,11 +71,11 @@ export class Regex {
     return { find: (from) => this.#find(search, from) };
   }
 
-  #find(search: MachineSearch, from: number): Found | undefined {
+  #find(search: MachineSearch, from: number): RegexMatch | undefined {
     search.from = from;
     let end = this.#matchFrom(search, from);
     if (end === PAUSED) this.#reportLong(search);
-    while (end === PAUSED) end = this.#goOn(search);
+    while (end === PAUSED) end = this.#resume(search);
     if (end === NO_MATCH) return undefined;
     const { machine, text, start } = search;
     return { start, end, groups: groupTexts(text, machine.groups(start, end)) };
@@ -87,7 +87,7 @@ export class Regex {
     if (beforeLong === undefined) return;
     search.beforeLong = undefined;
     this.#machine = undefined;
-    beforeLong(() => this.#goOn(search) !== PAUSED);
+    beforeLong(() => this.#resume(search) !== PAUSED);
   }
 
   /** Returns the machine's result for the first start position from `first` on that does not fail. */
@@ -103,7 +103,7 @@ export class Regex {
     return NO_MATCH;
   }
 
-  #goOn(search: MachineSearch): number {
+  #resume(search: MachineSearch): number {
     const end = search.machine.goOn(search.text, search.from);
     return end === NO_MATCH ? this.#matchFrom(search, search.start + 1) : end;
   }
@@ -117,7 +117,7 @@ export class Regex {
   }
 }
 
-function findNative(expression: RegExp, text: string, from: number): Found | undefined {
+function findNative(expression: RegExp, text: string, from: number): RegexMatch | undefined {
   expression.lastIndex = from;
   const match = expression.exec(text);
   if (match === null) return undefined;

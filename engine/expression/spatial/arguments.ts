@@ -68,14 +68,14 @@ export function spatial(
 }
 
 /** The offset of the byte order flag, after the SRID. */
-const ORDER_AT = 4;
+const BYTE_ORDER_AT = 4;
 /** The size of an empty geometry collection. */
-const LEAST_BYTES = 13;
+const MIN_GEOMETRY_BYTES = 13;
 
 /** Decodes a geometry argument. Throws error 3037 for any value that is not one. */
 export function geometryOf(name: string, value: Value | undefined): Geometry {
   const geometry = value instanceof Uint8Array ? readGeometry(value) : undefined;
-  if (value instanceof Uint8Array && value.length >= LEAST_BYTES && value[ORDER_AT] === 0)
+  if (value instanceof Uint8Array && value.length >= MIN_GEOMETRY_BYTES && value[BYTE_ORDER_AT] === 0)
     throw spatialErrors.notLittleEndian();
   if (geometry === undefined) throw spatialErrors.invalidData(name);
   return geometry;
@@ -109,7 +109,7 @@ export function onPlane(name: string, value: Value | undefined): Geometry {
 
 /** Returns whether a well-formed geometry has geographic coordinates. It reads only the SRID. */
 export function isGeographic(name: string, value: Value | undefined): boolean {
-  if (!(value instanceof Uint8Array) || value.length < LEAST_BYTES) throw spatialErrors.invalidData(name);
+  if (!(value instanceof Uint8Array) || value.length < MIN_GEOMETRY_BYTES) throw spatialErrors.invalidData(name);
   return findReferenceSystem(new DataView(value.buffer, value.byteOffset).getUint32(0, true))?.isGeographic === true;
 }
 

@@ -7,7 +7,7 @@ import { weekFlags, weekOf, yearWeekFlags } from './week.ts';
 
 type Locale = Pick<EvaluationContext, 'timeLocale'>;
 
-function two(value: number): string {
+function twoDigits(value: number): string {
   return String(value).padStart(2, '0');
 }
 
@@ -36,18 +36,18 @@ function convert(code: string, value: DateTime, hours: number, context?: Locale)
     case 'D':
       return ordinal(value.day);
     case 'd':
-      return two(value.day);
+      return twoDigits(value.day);
     case 'e':
       return String(value.day);
     case 'f':
       return fractionText(value.microsecond, 6);
     case 'H':
-      return two(hours);
+      return twoDigits(hours);
     case 'h':
     case 'I':
-      return two(twelveHours(hours % 24));
+      return twoDigits(twelveHours(hours % 24));
     case 'i':
-      return two(value.minute);
+      return twoDigits(value.minute);
     case 'j':
       return value.hasZeroPart ? undefined : String(value.dayOfYear).padStart(3, '0');
     case 'k':
@@ -57,16 +57,16 @@ function convert(code: string, value: DateTime, hours: number, context?: Locale)
     case 'M':
       return timeNamesIn(context?.timeLocale).months[value.month - 1];
     case 'm':
-      return two(value.month);
+      return twoDigits(value.month);
     case 'p':
       return meridiem(hours);
     case 'r':
-      return `${two(twelveHours(hours % 24))}:${two(value.minute)}:${two(value.second)} ${meridiem(hours)}`;
+      return `${twoDigits(twelveHours(hours % 24))}:${twoDigits(value.minute)}:${twoDigits(value.second)} ${meridiem(hours)}`;
     case 'S':
     case 's':
-      return two(value.second);
+      return twoDigits(value.second);
     case 'T':
-      return `${two(hours)}:${two(value.minute)}:${two(value.second)}`;
+      return `${twoDigits(hours)}:${twoDigits(value.minute)}:${twoDigits(value.second)}`;
     case 'W':
       return value.hasZeroPart ? undefined : timeNamesIn(context?.timeLocale).days[value.weekday];
     case 'w':
@@ -74,7 +74,7 @@ function convert(code: string, value: DateTime, hours: number, context?: Locale)
     case 'Y':
       return String(value.year).padStart(4, '0');
     case 'y':
-      return two(value.year % 100);
+      return twoDigits(value.year % 100);
     default:
       return convertWeek(code, value);
   }
@@ -83,13 +83,13 @@ function convert(code: string, value: DateTime, hours: number, context?: Locale)
 function convertWeek(code: string, value: DateTime): string | undefined {
   switch (code) {
     case 'U':
-      return two(weekOf(value, weekFlags(0)).week);
+      return twoDigits(weekOf(value, weekFlags(0)).week);
     case 'u':
-      return two(weekOf(value, weekFlags(1)).week);
+      return twoDigits(weekOf(value, weekFlags(1)).week);
     case 'V':
-      return two(weekOf(value, yearWeekFlags(0)).week);
+      return twoDigits(weekOf(value, yearWeekFlags(0)).week);
     case 'v':
-      return two(weekOf(value, yearWeekFlags(1)).week);
+      return twoDigits(weekOf(value, yearWeekFlags(1)).week);
     case 'X':
       return String(weekOf(value, yearWeekFlags(0)).year).padStart(4, '0');
     case 'x':

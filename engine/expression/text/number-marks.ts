@@ -2,7 +2,7 @@
 
 import { numberSamples } from './data/number-marks.ts';
 
-export interface NumberMarks {
+export interface NumberSeparators {
   readonly point: string;
   /** The grouping separator, or '' if digits are not grouped. */
   readonly separator: string;
@@ -13,7 +13,7 @@ export interface NumberMarks {
 const THOUSANDS = /\B(?=(\d{3})+$)/g;
 const LAKHS = /\B(?=(\d{2})*\d{3}$)/g;
 
-function marksOf(sample: string): NumberMarks {
+function separatorsOf(sample: string): NumberSeparators {
   const integer = sample.slice(0, -2);
   const separator = /\D/.exec(integer)?.[0] ?? '';
   return { point: sample.slice(-2, -1), separator, places: /^\d\d\D/.test(integer) ? LAKHS : THOUSANDS };
@@ -21,19 +21,19 @@ function marksOf(sample: string): NumberMarks {
 
 const byLocale = new Map(
   numberSamples.flatMap(([locales, sample]) =>
-    locales.split(' ').map((locale) => [locale.toLowerCase(), marksOf(sample)] as const),
+    locales.split(' ').map((locale) => [locale.toLowerCase(), separatorsOf(sample)] as const),
   ),
 );
 
-export const ENGLISH_MARKS: NumberMarks = { point: '.', separator: ',', places: THOUSANDS };
+export const ENGLISH_SEPARATORS: NumberSeparators = { point: '.', separator: ',', places: THOUSANDS };
 
 /** Returns undefined for a locale that MySQL does not have. */
-export function numberMarksIn(locale: string): NumberMarks | undefined {
+export function numberSeparatorsIn(locale: string): NumberSeparators | undefined {
   return byLocale.get(locale.toLowerCase());
 }
 
 /** `digits` is a decimal number with an optional point. */
-export function withMarks(digits: string, { point, separator, places }: NumberMarks): string {
+export function withSeparators(digits: string, { point, separator, places }: NumberSeparators): string {
   const [integer = '', fraction] = digits.split('.');
   const grouped = integer.replace(places, separator);
   return fraction === undefined ? grouped : `${grouped}${point}${fraction}`;

@@ -10,7 +10,7 @@ export const ANY_CHARACTER = 1;
 /** A literal character, `%` or `_`. No `%` follows another. */
 export type Element = string | typeof ANY_SEQUENCE | typeof ANY_CHARACTER;
 
-type Likeness = (left: string, right: string) => boolean;
+type CharacterEquality = (left: string, right: string) => boolean;
 
 /** The step budget of both algorithms is a constant plus this much for each character of the string. */
 const STEPS_PER_CHARACTER = 8;
@@ -25,8 +25,12 @@ const STEPS_PER_WORD = 8;
  * Throws error 3699 if the budget runs out, which takes a pattern of thousands of characters that keeps almost
  * matching.
  */
-export function fitsPattern(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean {
-  return fitsGreedily(text, elements, areAlike) ?? new ParallelMatch(elements, areAlike).fits(text);
+export function matchesPattern(
+  text: ArrayLike<string>,
+  elements: readonly Element[],
+  areAlike: CharacterEquality,
+): boolean {
+  return matchesGreedily(text, elements, areAlike) ?? new ParallelMatch(elements, areAlike).fits(text);
 }
 
 /** `repeated` is the number of characters that a greedy match has had to read again. */
@@ -35,7 +39,11 @@ export function isBacktrackingTooMuch(repeated: number, textLength: number): boo
 }
 
 /** Matches greedily, backtracking only to the last `%`. Returns undefined if it backtracks too much. */
-function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean | undefined {
+function matchesGreedily(
+  text: ArrayLike<string>,
+  elements: readonly Element[],
+  areAlike: CharacterEquality,
+): boolean | undefined {
   let at = 0;
   let element = 0;
   let returnElement = -1;
@@ -63,7 +71,7 @@ function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], are
  * the pattern.
  */
 export class ParallelMatch {
-  readonly #areAlike: Likeness;
+  readonly #areEqual: CharacterEquality;
   /** The number of characters in the pattern, including `_`. */
   readonly #length: number;
   /** The bits of the positions that a `%` follows, and of those that hold `_`. */
@@ -74,8 +82,8 @@ export class ParallelMatch {
   readonly #masks = new Map<string, Int32Array>();
   #steps = 0;
 
-  constructor(elements: readonly Element[], areAlike: Likeness) {
-    this.#areAlike = areAlike;
+  constructor(elements: readonly Element[], areAlike: CharacterEquality) {
+    this.#areEqual = areAlike;
     this.#staying = new Int32Array((elements.length >> 5) + 2);
     this.#any = new Int32Array(this.#staying.length);
     let bit = 0;
@@ -116,7 +124,7 @@ export class ParallelMatch {
     if (mask !== undefined) return mask;
     mask = this.#any.slice();
     for (const [literal, bits] of this.#bitsOfLiterals) {
-      if (!this.#areAlike(literal, character)) continue;
+      if (!this.#areEqual(literal, character)) continue;
       for (const bit of bits) setBit(mask, bit);
       this.#steps += bits.length;
     }

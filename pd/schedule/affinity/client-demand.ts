@@ -19,14 +19,14 @@ const SIGNIFICANT_RATE = 5;
 /** The requests per second that the background tasks of a node may make while other nodes write. */
 const BACKGROUND_RATE = 20;
 
-export interface Claims {
+export interface LeaderDemand {
   /** True if the node makes most requests of the whole cluster, and should therefore lead PD. */
   readonly isMain: boolean;
   /** The node's requests per second for each region that it claims. */
   readonly regions: ReadonlyMap<RegionId, number>;
 }
 
-const NO_CLAIMS: Claims = { isMain: false, regions: new Map() };
+const NO_DEMAND: LeaderDemand = { isMain: false, regions: new Map() };
 
 type Count = (report: StoreActivity) => number;
 
@@ -35,17 +35,17 @@ function rateOf(reports: readonly StoreActivity[], count: Count): number {
 }
 
 /** Returns the claims of the node whose report has just arrived. */
-export function claimsOf({ recent }: StoreActivities, storeId: StoreId): Claims {
+export function leaderDemandOf({ recent }: StoreActivities, storeId: StoreId): LeaderDemand {
   const { last, previous } = recent.get(storeId) ?? {};
-  if (last === undefined || previous === undefined) return NO_CLAIMS;
-  if (last.activeSeconds < Math.max(STEADY_SECONDS / 2, STEADY_SECONDS - previous.activeSeconds)) return NO_CLAIMS;
+  if (last === undefined || previous === undefined) return NO_DEMAND;
+  if (last.activeSeconds < Math.max(STEADY_SECONDS / 2, STEADY_SECONDS - previous.activeSeconds)) return NO_DEMAND;
   const others = [...recent].flatMap(([id, other]) => (id === storeId ? [] : [other.last]));
   const withClients = others.filter(({ activeSeconds }) => activeSeconds >= STEADY_SECONDS / 2);
   const steadyRate = (count: Count): number => Math.min(rateOf([last], count), rateOf([previous], count));
   const all: Count = ({ gatewayRequests }) => gatewayRequests;
   // Separate gateways send no reports. They made at least the requests that the nodes do not account for.
   const separate = rateOf([last, ...others], (report) => report.servedRequests - report.gatewayRequests);
-  if (separate > rateOf([last], all)) return NO_CLAIMS;
+  if (separate > rateOf([last], all)) return NO_DEMAND;
   const elsewhere = rateOf(others, all);
   // At most half counts as background, so that a light load on all nodes makes none of them dominant.
   const background = Math.min(elsewhere / 2, BACKGROUND_RATE * others.length);

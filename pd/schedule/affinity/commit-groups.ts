@@ -9,7 +9,7 @@ import { leaderWork } from '../../cluster/hot-regions.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
-import { cpuOf, roomLimit } from '../saturation.ts';
+import { cpuOf, headroomCpuLimit } from '../saturation.ts';
 
 type Group = readonly RegionInfo[];
 
@@ -25,7 +25,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
     if (to === undefined || members === undefined || members.length < 2 || cpu === undefined) continue;
     const moving = members.filter(({ leader }) => leader?.storeId !== to);
     const busy = (projected.get(to) ?? cpu.busy) + cpuOfLeaders(view, moving);
-    if (moving.length > 0 && busy > roomLimit(view)) continue;
+    if (moving.length > 0 && busy > headroomCpuLimit(view)) continue;
     projected.set(to, busy);
     for (const { region } of members) places.set(region.regionId, to);
   }

@@ -3,8 +3,8 @@
 import type { StoreId } from '../../../base/index.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import type { Asked, Reason } from '../explain-region.ts';
-import { type HomeObstacle, obstacleToHome } from '../schedulers/leader-affinity.ts';
+import type { ExplainContext, Reason } from '../explain-region.ts';
+import { type AffinityObstacle, affinityObstacle } from '../schedulers/leader-affinity.ts';
 import { durationText } from '../settings.ts';
 import { whyAffinityIsOff } from './leader-homes.ts';
 
@@ -14,7 +14,7 @@ const CAUSES = {
   unreported: 'that store has sent no heartbeat to this PD leader yet',
 } as const;
 
-const OBSTACLES: Readonly<Record<Exclude<HomeObstacle, 'cooldown'>, string>> = {
+const OBSTACLES: Readonly<Record<Exclude<AffinityObstacle, 'cooldown'>, string>> = {
   unfit: 'that store gets no leaders now',
   'no-room': 'that store is too busy with the requests of other processes',
   replica: 'its replica there lags behind, or the placement rules do not let it lead',
@@ -22,26 +22,28 @@ const OBSTACLES: Readonly<Record<Exclude<HomeObstacle, 'cooldown'>, string>> = {
   'split-lately': 'it has just been split',
 };
 
-function say(verdict: Reason['verdict'], text: string): readonly Reason[] {
+function singleReason(verdict: Reason['verdict'], text: string): readonly Reason[] {
   return [{ about: 'leader', verdict, text }];
 }
 
-export function explainAffinity({ view, operators }: Asked, info: RegionInfo): readonly Reason[] {
+export function explainAffinity({ view, operators }: ExplainContext, info: RegionInfo): readonly Reason[] {
   const { homes, config, nowMs } = view;
   if (homes === undefined) return [];
   const home = homes.homeOf(info.region.regionId);
   if (home === undefined || home.storeId === info.leader?.storeId) {
     const hold = homes.holdOn(view, info);
-    return hold === undefined ? [] : say('fine', `stays on store ${info.leader?.storeId}, because ${CAUSES[hold]}`);
+    return hold === undefined
+      ? []
+      : singleReason('fine', `stays on store ${info.leader?.storeId}, because ${CAUSES[hold]}`);
   }
   const wish = `belongs on store ${home.storeId}, because ${CAUSES[home.affinity]}`;
   const off = whyAffinityIsOff(config);
-  if (off !== undefined) return say('forbidden', `${wish}, but ${off}`);
-  const obstacle = obstacleToHome(view, operators, info, home);
-  if (obstacle === undefined) return say('next', wish);
-  if (obstacle !== 'cooldown') return say('waiting', `${wish}, but ${OBSTACLES[obstacle]}`);
+  if (off !== undefined) return singleReason('forbidden', `${wish}, but ${off}`);
+  const obstacle = affinityObstacle(view, operators, info, home);
+  if (obstacle === undefined) return singleReason('next', wish);
+  if (obstacle !== 'cooldown') return singleReason('waiting', `${wish}, but ${OBSTACLES[obstacle]}`);
   const left = durationText(homes.cooldownMs(info.region.regionId, home.affinity, nowMs));
-  return say('waiting', `${wish}, but it was placed recently and stays for another ${left}`);
+  return singleReason('waiting', `${wish}, but it was placed recently and stays for another ${left}`);
 }
 
 /** Returns no reasons for a store that is not part of a node. */
@@ -49,6 +51,7 @@ export function demandOfStore({ activities, homes }: ClusterView, storeId: Store
   const last = activities?.recent.get(storeId)?.last;
   if (last === undefined || last.gatewayRequests === 0) return [];
   const rate = `its node makes ${Math.round((1000 * last.gatewayRequests) / last.intervalMs)} requests a second`;
-  if (homes?.mainNode === storeId) return say('fine', `${rate}, most of the cluster's, so PD's leader belongs there`);
-  return say('fine', `${rate}; PD's leader follows only a steady load of three quarters of all requests`);
+  if (homes?.mainNode === storeId)
+    return singleReason('fine', `${rate}, most of the cluster's, so PD's leader belongs there`);
+  return singleReason('fine', `${rate}; PD's leader follows only a steady load of three quarters of all requests`);
 }

@@ -9,12 +9,12 @@ import { LruCache, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, mayLead } from '../cluster-view.ts';
 import type { ScheduleConfig } from '../config.ts';
-import type { Claims } from './client-demand.ts';
+import type { LeaderDemand } from './client-demand.ts';
 import { placeCommitGroups } from './commit-groups.ts';
 
 export type Affinity = 'clients' | 'commits';
 
-export interface Home {
+export interface PreferredStore {
   readonly storeId: StoreId;
   readonly affinity: Affinity;
 }
@@ -29,7 +29,7 @@ const COOLDOWN_MS = {
 export type MoveCause = keyof typeof COOLDOWN_MS;
 
 /** Claims last until the node's next report is overdue. */
-const CLAIM_MS = 12_000;
+const DEMAND_TTL_MS = 12_000;
 /** The interval at which commit groups are placed, in which every store reports once. */
 const ROUND_MS = 10_000;
 /** A group's leaders stay together for this long after their last commits. */
@@ -44,8 +44,8 @@ export function whyAffinityIsOff({ pausedSchedulers, leaderScheduleLimit }: Sche
   return leaderScheduleLimit === 0 ? 'leader-schedule-limit is 0' : undefined;
 }
 
-export class LeaderHomes {
-  readonly #claims = new Map<StoreId, Claims & { readonly atMs: number }>();
+export class LeaderPreferences {
+  readonly #demandByStore = new Map<StoreId, LeaderDemand & { readonly atMs: number }>();
   /** The store of each region's commit group, and the round that last chose it. */
   readonly #groups = new LruCache<RegionId, { readonly storeId: StoreId; readonly atMs: number }>(MAX_REGIONS);
   /** The regions for which the last two rounds chose the same store. */
@@ -53,9 +53,9 @@ export class LeaderHomes {
   readonly #moves = new LruCache<RegionId, { readonly cause: MoveCause; readonly atMs: number }>(MAX_REGIONS);
   #roundAtMs = Number.NEGATIVE_INFINITY;
 
-  claimed(storeId: StoreId, claims: Claims, atMs: number): void {
-    if (claims.regions.size === 0) this.#claims.delete(storeId);
-    else this.#claims.set(storeId, { ...claims, atMs });
+  claimed(storeId: StoreId, claims: LeaderDemand, atMs: number): void {
+    if (claims.regions.size === 0) this.#demandByStore.delete(storeId);
+    else this.#demandByStore.set(storeId, { ...claims, atMs });
   }
 
   moved(regionId: RegionId, cause: MoveCause, atMs: number): void {
@@ -64,7 +64,8 @@ export class LeaderHomes {
 
   tick(view: ClusterView): void {
     const { nowMs } = view;
-    for (const [storeId, { atMs }] of this.#claims) if (nowMs - atMs > CLAIM_MS) this.#claims.delete(storeId);
+    for (const [storeId, { atMs }] of this.#demandByStore)
+      if (nowMs - atMs > DEMAND_TTL_MS) this.#demandByStore.delete(storeId);
     if (nowMs - this.#roundAtMs < ROUND_MS) return;
     this.#gathering.clear();
     for (const [regionId, storeId] of placeCommitGroups(view)) {
@@ -77,12 +78,12 @@ export class LeaderHomes {
 
   /** The node that makes most requests of the cluster. */
   get mainNode(): StoreId | undefined {
-    return [...this.#claims].find(([, { isMain }]) => isMain)?.[0];
+    return [...this.#demandByStore].find(([, { isMain }]) => isMain)?.[0];
   }
 
   /** Returns the node that claims the region, and its requests per second. */
   claimOn(regionId: RegionId): { readonly storeId: StoreId; readonly rate: number } | undefined {
-    for (const [storeId, { regions }] of this.#claims) {
+    for (const [storeId, { regions }] of this.#demandByStore) {
       const rate = regions.get(regionId);
       if (rate !== undefined) return { storeId, rate };
     }
@@ -91,11 +92,11 @@ export class LeaderHomes {
 
   /** Yields the regions that have a home under the present load. */
   *regions(): Generator<RegionId> {
-    for (const { regions } of this.#claims.values()) yield* regions.keys();
+    for (const { regions } of this.#demandByStore.values()) yield* regions.keys();
     yield* this.#gathering.keys();
   }
 
-  homeOf(regionId: RegionId): Home | undefined {
+  homeOf(regionId: RegionId): PreferredStore | undefined {
     const claim = this.claimOn(regionId);
     if (claim !== undefined) return { storeId: claim.storeId, affinity: 'clients' };
     const storeId = this.#gathering.get(regionId);

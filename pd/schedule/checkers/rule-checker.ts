@@ -25,7 +25,7 @@ export function checkRules(
   info: RegionInfo,
   operators: OperatorController,
 ): OperatorPlan | undefined {
-  const fit = fitByWorth(view, info, operators);
+  const fit = fitBestPeersFirst(view, info, operators);
   const change = new Members(view, info, operators).settle(fit);
   // A learner that will become a voter is still catching up.
   if (change === undefined) return undefined;
@@ -37,7 +37,7 @@ export function checkRules(
   if (leaderStore !== undefined && leaderStore !== info.leader?.storeId) {
     return planned(info, 'fix-leader-role', { ...goal, leaderStore });
   }
-  return isHealthy(info) ? moveApart(view, info, operators, fit) : undefined;
+  return isHealthy(info) ? improveIsolation(view, info, operators, fit) : undefined;
 }
 
 function planned(info: RegionInfo, description: string, goal: MembershipGoal): OperatorPlan | undefined {
@@ -50,7 +50,7 @@ function planned(info: RegionInfo, description: string, goal: MembershipGoal): O
  * Fits the peers to the rules. If there are too many, it prefers to keep the leader, healthy peers, and peers on the
  * emptiest stores.
  */
-function fitByWorth(view: ClusterView, info: RegionInfo, operators: OperatorController): RegionFit {
+function fitBestPeersFirst(view: ClusterView, info: RegionInfo, operators: OperatorController): RegionFit {
   const { peers, range } = info.region;
   const wanted = view.rules.rulesOf(range).reduce((sum, { count }) => sum + count, 0);
   if (peers.length <= wanted) return fitRegion(view, info);
@@ -89,7 +89,7 @@ class Members {
   #unsettled: readonly PeerDescriptor[] = [];
   /** The number of voters that the rules require but no store can take now. */
   #missingVoters = 0;
-  #newcomers = 0;
+  #newPeerCount = 0;
   #replaced: 'down' | 'offline' | undefined;
 
   constructor(view: ClusterView, info: RegionInfo, operators: OperatorController) {
@@ -122,7 +122,7 @@ class Members {
     members.push(...staying);
     const siblings = staying.map(({ storeId }) => storeId);
     for (let open = count - staying.length; open > 0; open--) {
-      const newcomer = this.#newcomer(rule, siblings);
+      const newcomer = this.#newPeer(rule, siblings);
       if (newcomer !== undefined) {
         members.push(newcomer);
         siblings.push(newcomer.storeId);
@@ -137,14 +137,14 @@ class Members {
     }
   }
 
-  #newcomer(rule: PlacementRule, siblings: readonly StoreId[]): PeerDescriptor | undefined {
+  #newPeer(rule: PlacementRule, siblings: readonly StoreId[]): PeerDescriptor | undefined {
     const settled = new Set([...this.#voters, ...this.#learners, ...this.#unsettled]);
     const taken = [...settled].map(({ storeId }) => storeId);
     const others = storesToIsolateFrom(rule.role !== 'learner', [...settled]);
     const storeId = bestTarget(this.#view, this.#info, this.#operators, { rule, taken, others, siblings });
     const peerId = storeId === undefined ? undefined : this.#view.takePeerId();
     if (storeId === undefined || peerId === undefined) return undefined;
-    this.#newcomers++;
+    this.#newPeerCount++;
     return { peerId, storeId, role: rule.role === 'learner' ? 'learner' : 'voter' };
   }
 
@@ -163,7 +163,7 @@ class Members {
   }
 
   #describe(leaving: readonly PeerDescriptor[], rising: readonly PeerDescriptor[]): string | undefined {
-    if (this.#newcomers > 0) {
+    if (this.#newPeerCount > 0) {
       if (this.#replaced !== undefined) return `replace-${this.#replaced}-replica`;
       return leaving.some(isFutureVoter) ? 'move-misplaced-replica' : 'make-up-replica';
     }
@@ -212,7 +212,7 @@ interface Placed {
 }
 
 /** Plans moving one replica to a store that is better isolated from the other replicas. */
-function moveApart(
+function improveIsolation(
   view: ClusterView,
   info: RegionInfo,
   operators: OperatorController,
@@ -221,7 +221,7 @@ function moveApart(
   // Without location labels, all stores are equally isolated.
   if (fits.every(({ rule }) => locationLabelsOf(view, rule).length === 0)) return undefined;
   const placed = fits.flatMap((fit) => fit.peers.map((peer) => ({ peer, fit })));
-  if (placed.length < 2 || areFarApart(view, placed)) return undefined;
+  if (placed.length < 2 || areWellIsolated(view, placed)) return undefined;
   const known = settledPlaces.get(view.stores) ?? new Set<string>();
   settledPlaces.set(view.stores, known);
   const places = placed.map(({ peer, fit: { rule } }) => {
@@ -236,7 +236,7 @@ function moveApart(
 }
 
 /** Returns whether all replicas differ in the top-level location label, which is the best possible isolation. */
-function areFarApart(view: ClusterView, placed: readonly Placed[]): boolean {
+function areWellIsolated(view: ClusterView, placed: readonly Placed[]): boolean {
   const values = new Set(
     placed.map(({ peer, fit }) => {
       const [widest = ''] = locationLabelsOf(view, fit.rule);

@@ -38,11 +38,11 @@ interface Found {
 const MAX_TRIES = 3000;
 
 /** Caches fits, because checkers and schedulers request the same ones repeatedly. */
-const known = new WeakMap<ClusterView['stores'], WeakMap<RegionInfo, RegionFit>>();
+const fitCache = new WeakMap<ClusterView['stores'], WeakMap<RegionInfo, RegionFit>>();
 
 export function fitRegion(view: ClusterView, info: RegionInfo): RegionFit {
-  let fits = known.get(view.stores);
-  if (fits === undefined) known.set(view.stores, (fits = new WeakMap()));
+  let fits = fitCache.get(view.stores);
+  if (fits === undefined) fitCache.set(view.stores, (fits = new WeakMap()));
   let fit = fits.get(info);
   if (fit === undefined) fits.set(info, (fit = fitPeers(view, info, info.region.peers)));
   return fit;
@@ -171,7 +171,7 @@ function* combinations<Item>(items: readonly Item[], size: number): Generator<re
 /* ------------------------------------------------------------------ checks for schedulers */
 
 /** Returns whether `peer` may become the leader without adding a rule violation. */
-export function mayLeadBy(view: ClusterView, info: RegionInfo, peer: PeerDescriptor): boolean {
+export function rulesAllowLeader(view: ClusterView, info: RegionInfo, peer: PeerDescriptor): boolean {
   const rules = view.rules.rulesOf(info.region.range);
   if (rules.every(({ role }) => role === 'voter' || role === 'learner')) return true;
   return misfitsWithLeader(view, info, peer) <= fitRegion(view, info).misfits;
@@ -185,7 +185,7 @@ export function misfitsWithLeader(view: ClusterView, info: RegionInfo, leader: P
  * Returns whether the replica on `from` may move to `to`: its rule allows that store, and its isolation does not get
  * worse.
  */
-export function mayMoveBy(view: ClusterView, info: RegionInfo, from: StoreId, to: StoreId): boolean {
+export function rulesAllowMove(view: ClusterView, info: RegionInfo, from: StoreId, to: StoreId): boolean {
   const store = view.stores.get(to);
   const fit = fitRegion(view, info).fits.find(({ peers }) => peers.some(({ storeId }) => storeId === from));
   if (store === undefined || fit === undefined || !admitsStore(fit.rule, store.store.labels)) return false;

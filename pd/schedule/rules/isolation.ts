@@ -69,7 +69,7 @@ export function isolationOf(
 }
 
 /** Returns whether the rule's isolation level allows a replica on this store, given the other replicas. */
-export function isApart(
+export function meetsIsolationLevel(
   view: ClusterView,
   rule: PlacementRule,
   { store }: StoreView,

@@ -22,7 +22,7 @@ export class RuleBook {
   readonly ranges: readonly RuleRange[];
 
   constructor(groups: RuleGroups, fallback: PlacementRule) {
-    this.ranges = layOver(ranked(withDefault(groups, fallback)));
+    this.ranges = buildRuleRanges(ranked(withDefault(groups, fallback)));
   }
 
   /** Returns the rules that apply at the start of the range, in order. */
@@ -73,7 +73,7 @@ function ranked(groups: readonly RuleGroup[]): readonly Ranked[] {
 }
 
 /** Sweeps over the key space, tracking the rules that are active at each point. */
-function layOver(rules: readonly Ranked[]): readonly RuleRange[] {
+function buildRuleRanges(rules: readonly Ranked[]): readonly RuleRange[] {
   const begins = groupBy(rules, ({ rule }) => rule.start);
   const ends = groupBy(rules, ({ rule }) => rule.end);
   const points = [...new Set([MIN_KEY, ...begins.keys(), ...ends.keys()])].filter((key) => key !== undefined).sort();
@@ -83,8 +83,8 @@ function layOver(rules: readonly Ranked[]): readonly RuleRange[] {
   for (const start of points) {
     for (const one of ends.get(start) ?? []) active.delete(one);
     for (const one of begins.get(start) ?? []) active.add(one);
-    const applied = applying([...active].sort((a, b) => a.rank - b.rank));
-    const meaning = JSON.stringify(applied.map(meaningOf));
+    const applied = effectiveRules([...active].sort((a, b) => a.rank - b.rank));
+    const meaning = JSON.stringify(applied.map(ruleSignature));
     if (meaning !== last) ranges.push({ start, rules: applied });
     last = meaning;
   }
@@ -92,12 +92,12 @@ function layOver(rules: readonly Ranked[]): readonly RuleRange[] {
 }
 
 /** Returns the fields that determine a rule's effect. Adjacent ranges with equivalent rules need no boundary. */
-export function meaningOf({ role, count, constraints, locationLabels, isolationLevel }: PlacementRule): unknown {
+export function ruleSignature({ role, count, constraints, locationLabels, isolationLevel }: PlacementRule): unknown {
   return [role, count, constraints, locationLabels ?? null, isolationLevel ?? null];
 }
 
 /** Removes the rules that a later rule of the same group, or a later group, overrides. */
-function applying(rules: readonly Ranked[]): readonly PlacementRule[] {
+function effectiveRules(rules: readonly Ranked[]): readonly PlacementRule[] {
   let former: readonly PlacementRule[] = [];
   let own: PlacementRule[] = [];
   let group: RuleGroup | undefined;

@@ -16,7 +16,7 @@ import {
   type RuleGroup,
   type RuleGroups,
 } from './placement-rule.ts';
-import { meaningOf, RuleBook } from './rule-book.ts';
+import { RuleBook, ruleSignature } from './rule-book.ts';
 
 export interface RuleChange {
   /** Each group replaces the group with the same id. */
@@ -27,7 +27,7 @@ export interface RuleChange {
   readonly dropped?: readonly { readonly groupId: string; readonly id?: string | undefined }[];
 }
 
-export interface RuleSurroundings {
+export interface RuleContext {
   readonly stores: Iterable<Pick<StoreDescriptor, 'labels' | 'state'>>;
   /** The default rule. */
   readonly fallback: PlacementRule;
@@ -39,7 +39,7 @@ const MAX_REPLICAS = 15;
 const SHOWN_VALUES = 20;
 
 /** Throws PdError 'invalid-value'. */
-export function changedRules(groups: RuleGroups, change: RuleChange, surroundings: RuleSurroundings): RuleGroups {
+export function changedRules(groups: RuleGroups, change: RuleChange, surroundings: RuleContext): RuleGroups {
   const next = new Map(groups);
   for (const { groupId, id } of change.dropped ?? []) drop(next, groupId, id);
   for (const group of change.groups ?? []) next.set(group.id, group);
@@ -51,7 +51,7 @@ export function changedRules(groups: RuleGroups, change: RuleChange, surrounding
   const changed = [...(change.groups ?? []).flatMap(({ rules }) => rules), ...(change.rules ?? [])];
   const stores = [...surroundings.stores].filter(({ state }) => state !== 'tombstone');
   for (const rule of distinct(changed)) checkRule(rule, stores);
-  checkTogether(new RuleBook(next, surroundings.fallback));
+  checkCombinedRules(new RuleBook(next, surroundings.fallback));
   return next;
 }
 
@@ -69,7 +69,7 @@ function drop(groups: Map<string, RuleGroup>, groupId: string, id: string | unde
 
 /** Returns one rule for each distinct effect. A partitioned table has the same rule once per partition. */
 function distinct(rules: readonly PlacementRule[]): Iterable<PlacementRule> {
-  return new Map(rules.map((rule) => [JSON.stringify(meaningOf(rule)), rule])).values();
+  return new Map(rules.map((rule) => [JSON.stringify(ruleSignature(rule)), rule])).values();
 }
 
 function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, 'labels'>[]): void {
@@ -122,7 +122,7 @@ function conflictOf(constraints: readonly LabelConstraint[]): readonly LabelCons
  * Checks that the rules for every key describe a valid region: at least one replica that may lead, and at most one
  * leader.
  */
-function checkTogether({ ranges }: RuleBook): void {
+function checkCombinedRules({ ranges }: RuleBook): void {
   for (const { start, rules } of ranges) {
     const countOf = (role: PlacementRule['role']): number =>
       rules.reduce((sum, rule) => (rule.role === role ? sum + rule.count : sum), 0);

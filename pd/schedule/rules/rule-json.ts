@@ -86,7 +86,7 @@ export function groupOf(value: unknown): RuleGroup {
   if (names.size < rules.length) refuse(`group ${id} has two rules of the same id`);
   return {
     id,
-    index: wholeIn(fields, 'group_index', 0, MAX_INDEX, 0),
+    index: integerField(fields, 'group_index', 0, MAX_INDEX, 0),
     override: flagIn(fields, 'group_override'),
     rules,
   };
@@ -112,12 +112,12 @@ export function ruleOf(value: unknown): PlacementRule {
   return {
     groupId,
     id,
-    index: wholeIn(fields, 'index', 0, MAX_INDEX, 0),
+    index: integerField(fields, 'index', 0, MAX_INDEX, 0),
     override: flagIn(fields, 'override'),
     start,
     end: end === '' ? undefined : end,
     role,
-    count: wholeIn(fields, 'count', 1, MAX_ITEMS, undefined),
+    count: integerField(fields, 'count', 1, MAX_ITEMS, undefined),
     constraints: listIn(fields, 'label_constraints', MAX_ITEMS).map((one) => constraintOf(one, about)),
     locationLabels,
     isolationLevel:
@@ -205,7 +205,7 @@ function flagIn(fields: Fields, name: string): boolean {
   refuse(`${name} must be true or false, not ${shown(value)}`);
 }
 
-function wholeIn(fields: Fields, name: string, least: number, most: number, absent: number | undefined): number {
+function integerField(fields: Fields, name: string, least: number, most: number, absent: number | undefined): number {
   const value = fields[name] ?? absent;
   if (Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most) return value as number;
   refuse(`${name} must be an integer from ${least} to ${most}, not ${shown(value)}`);

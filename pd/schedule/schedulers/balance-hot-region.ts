@@ -5,16 +5,16 @@
  */
 
 import type { Key, StoreId } from '../../../base/index.ts';
-import { type HotRegion, type HotRegions, leaderWork, workOn } from '../../cluster/hot-regions.ts';
+import { type HotRegion, type HotRegions, leaderWork, loadOnStore } from '../../cluster/hot-regions.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
 import { projectedLoads } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
-import { cpuOf, hasRoom, refusalToRelieve } from '../saturation.ts';
+import { cpuOf, hasCpuHeadroom, refusalToRelieve } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
-import { splitPays } from '../split-trials.ts';
+import { isSplitWorthwhile } from '../split-trials.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
 import { leastLoaded } from './scatter.ts';
 
@@ -23,14 +23,14 @@ import { leastLoaded } from './scatter.ts';
  * source's load.
  */
 const TOLERANCE = 0.15;
-const LEAST_GAP = 0.05;
+const MIN_LOAD_GAP = 0.05;
 /** The load above the average at which a store's regions are split if none of them can move. */
 const SPLIT_TOLERANCE = 0.25;
 /** A region with less than this fraction of a store's fair share of the leaders' load is not split. */
-const LEAST_SPLIT_SHARE = 0.5;
+const MIN_SPLIT_SHARE = 0.5;
 const MAX_PARTS = 12;
 /** A store with less load than this, in point reads per second, is never relieved. */
-const LEAST_LOAD = 200;
+const MIN_LOAD = 200;
 const CANDIDATES = 64;
 
 interface Shift {
@@ -65,7 +65,7 @@ function averageOf(loads: ReadonlyMap<StoreId, number>): number {
   return [...loads.values()].reduce((sum, load) => sum + load, 0) / Math.max(1, loads.size);
 }
 
-interface Busy {
+interface HotStore {
   readonly hot: HotRegions;
   /** The load of each store that is up, including the moves started in this round. */
   readonly loads: ReadonlyMap<StoreId, number>;
@@ -74,9 +74,9 @@ interface Busy {
 }
 
 /** Returns whether the store's load exceeds the average by more than `margin`, and it would gain from losing some. */
-function isOverloaded(view: ClusterView, { loads, average, from }: Busy, margin: number): boolean {
+function isOverloaded(view: ClusterView, { loads, average, from }: HotStore, margin: number): boolean {
   const load = loads.get(from) ?? 0;
-  if (load < Math.min(LEAST_LOAD, view.config.hotRegionSplitLoad || LEAST_LOAD)) return false;
+  if (load < Math.min(MIN_LOAD, view.config.hotRegionSplitLoad || MIN_LOAD)) return false;
   return load > average + margin && refusalToRelieve(view, from) === undefined;
 }
 
@@ -84,14 +84,14 @@ function isOverloaded(view: ClusterView, { loads, average, from }: Busy, margin:
  * Returns the hot regions of a store that may be scheduled, the hottest first. A region with a new leader waits for that
  * leader's first report. A region that mostly the clients of the store's own node use stays there.
  */
-function candidatesOf(view: ClusterView, operators: OperatorController, busy: Busy): readonly Candidate[] {
+function candidatesOf(view: ClusterView, operators: OperatorController, busy: HotStore): readonly Candidate[] {
   const { hot, from } = busy;
   const threshold = view.config.hotRegionCacheHits;
   return [...hot.values()]
     .filter(({ stores, change }) => stores.includes(from) && change !== 'new-leader')
     .filter(({ regionId }) => view.homes?.claimOn(regionId)?.storeId !== from)
     .filter(({ read, write }) => Math.max(read.degree, write.degree) >= threshold)
-    .sort((a, b) => workOn(b, from) - workOn(a, from) || a.regionId - b.regionId)
+    .sort((a, b) => loadOnStore(b, from) - loadOnStore(a, from) || a.regionId - b.regionId)
     .slice(0, CANDIDATES)
     .flatMap((region) => {
       const info = view.regions.get(region.regionId);
@@ -99,7 +99,7 @@ function candidatesOf(view: ClusterView, operators: OperatorController, busy: Bu
     });
 }
 
-function relieve(view: ClusterView, operators: OperatorController, busy: Busy): Shift | undefined {
+function relieve(view: ClusterView, operators: OperatorController, busy: HotStore): Shift | undefined {
   // A scheduler that followed the fluctuations of the load would move leaders back and forth.
   if (!isOverloaded(view, busy, busy.average * TOLERANCE + busy.hot.noiseOf(busy.from))) return undefined;
   const candidates = candidatesOf(view, operators, busy);
@@ -112,15 +112,15 @@ function relieve(view: ClusterView, operators: OperatorController, busy: Busy): 
   return undefined;
 }
 
-interface Candidate extends Busy {
+interface Candidate extends HotStore {
   readonly region: HotRegion;
   readonly info: RegionInfo;
 }
 
 /** Returns whether the target stays clearly below the source's current load. Otherwise, the region would move back. */
-function isWorth({ loads, from }: Busy, to: StoreId, work: number): boolean {
+function isWorthMoving({ loads, from }: HotStore, to: StoreId, work: number): boolean {
   const [source, target] = [loads.get(from) ?? 0, loads.get(to)];
-  return target !== undefined && target + work <= source * (1 - LEAST_GAP);
+  return target !== undefined && target + work <= source * (1 - MIN_LOAD_GAP);
 }
 
 function bestTransfer(view: ClusterView, _operators: OperatorController, candidate: Candidate): Shift | undefined {
@@ -128,10 +128,10 @@ function bestTransfer(view: ClusterView, _operators: OperatorController, candida
   if (region.leader !== from) return undefined;
   const to = leastLoaded(
     loads,
-    possibleLeaders(view, info).filter((storeId) => storeId !== from && hasRoom(view, storeId)),
+    possibleLeaders(view, info).filter((storeId) => storeId !== from && hasCpuHeadroom(view, storeId)),
   );
   const work = leaderWork(region);
-  if (to === undefined || !isWorth(candidate, to, work)) return undefined;
+  if (to === undefined || !isWorthMoving(candidate, to, work)) return undefined;
   const steps = [{ kind: 'transfer-leader', to } as const];
   return { to, work, plan: { regionId: region.regionId, kind: 'hot', description: 'transfer-hot-leader', steps } };
 }
@@ -142,12 +142,12 @@ function bestMove(view: ClusterView, operators: OperatorController, candidate: C
   const isLed = region.leader === from;
   const places = [...loads.keys()].filter((storeId) => {
     const store = view.stores.get(storeId);
-    if (store === undefined || !hasRoom(view, storeId) || !isValidMove(view, info, from, storeId)) return false;
+    if (store === undefined || !hasCpuHeadroom(view, storeId) || !isValidMove(view, info, from, storeId)) return false;
     return canTakePeer(view, store, operators) && (!isLed || mayLead(view, store));
   });
   const to = leastLoaded(loads, places);
-  const work = workOn(region, from);
-  if (to === undefined || !isWorth(candidate, to, work)) return undefined;
+  const work = loadOnStore(region, from);
+  if (to === undefined || !isWorthMoving(candidate, to, work)) return undefined;
   const plan = planMove(view, info, { from, to, leads: isLed });
   if (plan === undefined) return undefined;
   return { to, work, plan: { ...plan, kind: 'hot', description: 'move-hot-peer' } };
@@ -158,7 +158,7 @@ function bestMove(view: ClusterView, operators: OperatorController, candidate: C
  * halved, because the next CPU reports show whether that was enough. Without those, each part gets about a store's fair
  * share of the leaders' load.
  */
-function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): OperatorPlan | undefined {
+function splitAt(view: ClusterView, operators: OperatorController, busy: HotStore): OperatorPlan | undefined {
   const { hot, loads, from } = busy;
   const { hotRegionSplitLoad } = view.config;
   if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
@@ -166,19 +166,23 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): 
   const able = [...view.stores].filter(([, store]) => mayLead(view, store)).map(([storeId]) => storeId);
   const idlest = leastLoaded(
     loads,
-    able.filter((storeId) => hasRoom(view, storeId)),
+    able.filter((storeId) => hasCpuHeadroom(view, storeId)),
   );
   if (idlest === undefined || idlest === from) return undefined;
   const fairShare = [...hot.values()].reduce((sum, region) => sum + leaderWork(region), 0) / able.length;
   for (const { region, info } of candidatesOf(view, operators, busy)) {
     const work = leaderWork(region);
-    if (region.leader !== from || region.isEstimated || work < fairShare * LEAST_SPLIT_SHARE) continue;
+    if (region.leader !== from || region.isEstimated || work < fairShare * MIN_SPLIT_SHARE) continue;
     if (
-      isWorth(busy, idlest, info.region.peers.some(({ storeId }) => storeId === idlest) ? work : workOn(region, from))
+      isWorthMoving(
+        busy,
+        idlest,
+        info.region.peers.some(({ storeId }) => storeId === idlest) ? work : loadOnStore(region, from),
+      )
     )
       continue;
     const isMeasured = cpuOf(view, from) !== undefined;
-    if (isMeasured && (!splitPays(region) || view.trials?.admits(info.region.range) === false)) continue;
+    if (isMeasured && (!isSplitWorthwhile(region) || view.trials?.admits(info.region.range) === false)) continue;
     const parts = isMeasured ? 2 : Math.min(MAX_PARTS, Math.max(2, Math.round(work / fairShare)));
     const keys = splitKeysOf(region, info, parts);
     if (keys.length === 0) continue;

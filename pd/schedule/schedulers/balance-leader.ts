@@ -6,7 +6,7 @@ import { type ClusterView, isRecentlySplit, mayLead, type StoreView } from '../c
 import { worsensHotLoad } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
-import { mayLeadBy } from '../rules/fit.ts';
+import { rulesAllowLeader } from '../rules/fit.ts';
 import { Scores } from '../scores.ts';
 
 const CANDIDATES = 64;
@@ -52,18 +52,18 @@ class Search {
     const { regions } = this.#view;
     for (const { store } of stores) {
       const from = store.storeId;
-      if (this.#areEven(from, this.#missed.size < MAX_MISSES ? least : middle)) break;
+      if (this.#areBalanced(from, this.#missed.size < MAX_MISSES ? least : middle)) break;
       yield* this.#firstAt(from, () => regions.leadersInTurn(from, CANDIDATES));
     }
     if (this.#missed.size < MAX_MISSES) return;
     for (const to of able.reverse()) {
-      if (this.#areEven(middle, to)) break;
+      if (this.#areBalanced(middle, to)) break;
       yield* this.#firstAt(to, () => regions.peersInTurn(to, CANDIDATES));
     }
   }
 
-  #areEven(more: StoreId, fewer: StoreId): boolean {
-    return isEven(this.#scores.leaders(more), this.#scores.leaders(fewer));
+  #areBalanced(more: StoreId, fewer: StoreId): boolean {
+    return isBalanced(this.#scores.leaders(more), this.#scores.leaders(fewer));
   }
 
   *#firstAt(storeId: StoreId, candidates: () => Iterable<RegionInfo>): Generator<OperatorPlan> {
@@ -85,7 +85,11 @@ class Search {
       return undefined;
     if (view.homes?.holdOn(view, info) !== undefined) return undefined;
     const to = bestFollower(view, info, this.#scores);
-    if (to === undefined || this.#areEven(from, to) || worsensHotLoad(view, this.#operators, { regionId, from, to }))
+    if (
+      to === undefined ||
+      this.#areBalanced(from, to) ||
+      worsensHotLoad(view, this.#operators, { regionId, from, to })
+    )
       return undefined;
     return { regionId, kind: 'leader', description: 'balance-leader', steps: [{ kind: 'transfer-leader', to }] };
   }
@@ -99,7 +103,7 @@ function byLeaders({ stores }: ClusterView, scores: Scores): readonly StoreView[
     .map(({ store }) => store);
 }
 
-function isEven(more: number, fewer: number): boolean {
+function isBalanced(more: number, fewer: number): boolean {
   return more - fewer < Math.max(2, more * TOLERANCE);
 }
 
@@ -112,7 +116,7 @@ export function bestFollower(view: ClusterView, info: RegionInfo, scores: Scores
     if (role !== 'voter' || peer.peerId === info.leader?.peerId || !isPeerHealthy(info, peer)) continue;
     if (store === undefined || !mayLead(view, store)) continue;
     if (best !== undefined && scores.leaders(storeId) >= scores.leaders(best)) continue;
-    if (mayLeadBy(view, info, peer)) best = storeId;
+    if (rulesAllowLeader(view, info, peer)) best = storeId;
   }
   return best;
 }

@@ -11,7 +11,7 @@ import { worsensHotLoad } from '../hot-region-guard.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
-import { fitRegion, mayMoveBy, satisfiesRules } from '../rules/fit.ts';
+import { fitRegion, rulesAllowMove, satisfiesRules } from '../rules/fit.ts';
 import { canTakePeer, refusalToTakePeer, Scores } from '../scores.ts';
 
 const CANDIDATES = 64;
@@ -27,7 +27,7 @@ export function* balanceRegion(view: ClusterView, operators: OperatorController)
     const targets = new Targets(view, operators, scores);
     for (const source of byScore([...view.stores.values()].filter(mayLose), scores)) {
       const [emptiest] = targets.stores;
-      if (emptiest === undefined || isEven(scores.region(source), scores.region(emptiest))) break;
+      if (emptiest === undefined || isBalanced(scores.region(source), scores.region(emptiest))) break;
       const move = moveFrom(view, source, { targets: targets.stores, scores, operators });
       if (move === undefined) continue;
       hasFound = true;
@@ -46,7 +46,7 @@ function byScore(stores: readonly StoreView[], scores: Scores): StoreView[] {
 }
 
 /** Returns whether two scores are within the tolerance. */
-function isEven(fuller: number, emptier: number): boolean {
+function isBalanced(fuller: number, emptier: number): boolean {
   return fuller - emptier <= fuller * TOLERANCE;
 }
 
@@ -78,7 +78,7 @@ class Targets {
   }
 }
 
-interface Among {
+interface MoveContext {
   /** The candidate stores, the emptiest first. */
   readonly targets: readonly StoreView[];
   readonly scores: Scores;
@@ -90,7 +90,7 @@ interface Move {
   readonly target: StoreView;
 }
 
-function moveFrom(view: ClusterView, source: StoreView, among: Among): Move | undefined {
+function moveFrom(view: ClusterView, source: StoreView, among: MoveContext): Move | undefined {
   const { storeId } = source.store;
   const hasSpace = refusalToTakePeer(view, source, among.operators) !== 'low-space';
   for (const info of view.regions.peersInTurn(storeId, CANDIDATES)) {
@@ -118,7 +118,7 @@ function targetOf(
   view: ClusterView,
   info: RegionInfo,
   source: StoreView,
-  { targets, scores }: Among,
+  { targets, scores }: MoveContext,
 ): StoreView | undefined {
   const bytes = weightOf(info);
   const least = Math.max(0, scores.region(source) * TOLERANCE - 2 * (bytes >> 20));
@@ -131,7 +131,7 @@ function targetOf(
 }
 
 export function isValidMove(view: ClusterView, info: RegionInfo, from: StoreId, to: StoreId): boolean {
-  return peerOnStore(info.region, to) === undefined && mayMoveBy(view, info, from, to);
+  return peerOnStore(info.region, to) === undefined && rulesAllowMove(view, info, from, to);
 }
 
 interface Route {

@@ -5,12 +5,12 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import { peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
-import { type Home, whyAffinityIsOff } from '../affinity/leader-homes.ts';
+import { type PreferredStore, whyAffinityIsOff } from '../affinity/leader-homes.ts';
 import { type ClusterView, isRecentlySplit, mayLead } from '../cluster-view.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
-import { cpuOf, roomLimit, servesOwnClients } from '../saturation.ts';
+import { cpuOf, headroomCpuLimit, servesOwnClients } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
 
@@ -19,9 +19,9 @@ const MIN_COPY_RATE = 1;
 const DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders' } as const;
 
 export function* leaderAffinity(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
-  for (const { info, from, home } of awayFromHome(view)) {
+  for (const { info, from, home } of misplacedLeaders(view)) {
     const { regionId } = info.region;
-    if (operators.has(regionId) || obstacleToHome(view, operators, info, home) !== undefined) continue;
+    if (operators.has(regionId) || affinityObstacle(view, operators, info, home) !== undefined) continue;
     const [to, description] = [home.storeId, DESCRIPTIONS[home.affinity]];
     if (peerOnStore(info.region, to) !== undefined) {
       yield { regionId, kind: 'leader', description, steps: [{ kind: 'transfer-leader', to }] };
@@ -36,24 +36,24 @@ export function* leaderAffinity(view: ClusterView, operators: OperatorController
  * Returns the node that should lead PD. PD moves after the regions' leaders, and not during other operators, because its
  * next leader knows neither the claims nor the operators.
  */
-export function homeOfPd(view: ClusterView, operators: OperatorController): StoreId | undefined {
+export function preferredPdStore(view: ClusterView, operators: OperatorController): StoreId | undefined {
   const storeId = view.homes?.mainNode;
   if (storeId === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
   if (obstacleAt(view, storeId) !== undefined || operators.running.length > 0) return undefined;
-  for (const { info, home } of awayFromHome(view)) {
-    const obstacle = obstacleToHome(view, operators, info, home);
+  for (const { info, home } of misplacedLeaders(view)) {
+    const obstacle = affinityObstacle(view, operators, info, home);
     if (home.storeId === storeId && obstacle !== 'replica' && obstacle !== 'no-replica') return undefined;
   }
   return storeId;
 }
 
-interface AwayLeader {
+interface MisplacedLeader {
   readonly info: RegionInfo;
   readonly from: StoreId;
-  readonly home: Home;
+  readonly home: PreferredStore;
 }
 
-function* awayFromHome({ homes, regions, config }: ClusterView): Generator<AwayLeader> {
+function* misplacedLeaders({ homes, regions, config }: ClusterView): Generator<MisplacedLeader> {
   if (homes === undefined || whyAffinityIsOff(config) !== undefined) return;
   for (const regionId of homes.regions()) {
     const [info, home] = [regions.get(regionId), homes.homeOf(regionId)];
@@ -63,14 +63,14 @@ function* awayFromHome({ homes, regions, config }: ClusterView): Generator<AwayL
 }
 
 /** The reason why a leader does not move to its home now. */
-export type HomeObstacle = 'unfit' | 'no-room' | 'replica' | 'no-replica' | 'split-lately' | 'cooldown';
+export type AffinityObstacle = 'unfit' | 'no-room' | 'replica' | 'no-replica' | 'split-lately' | 'cooldown';
 
-export function obstacleToHome(
+export function affinityObstacle(
   view: ClusterView,
   operators: OperatorController,
   info: RegionInfo,
-  { storeId, affinity }: Home,
-): HomeObstacle | undefined {
+  { storeId, affinity }: PreferredStore,
+): AffinityObstacle | undefined {
   const { regionId } = info.region;
   const obstacle = obstacleAt(view, storeId);
   if (obstacle !== undefined) return obstacle;
@@ -85,7 +85,7 @@ export function obstacleToHome(
 function obstacleAt(view: ClusterView, storeId: StoreId): 'unfit' | 'no-room' | undefined {
   const store = view.stores.get(storeId);
   if (store === undefined || !mayLead(view, store)) return 'unfit';
-  const isFull = (cpuOf(view, storeId)?.busy ?? 0) > roomLimit(view);
+  const isFull = (cpuOf(view, storeId)?.busy ?? 0) > headroomCpuLimit(view);
   return isFull && !servesOwnClients(view, storeId) ? 'no-room' : undefined;
 }
 

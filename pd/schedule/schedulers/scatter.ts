@@ -9,7 +9,7 @@ import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, earliestScatterMs, isServing } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
-import { mayLeadBy, mayMoveBy } from '../rules/fit.ts';
+import { rulesAllowLeader, rulesAllowMove } from '../rules/fit.ts';
 
 export interface ScatterResult {
   readonly plans: readonly OperatorPlan[];
@@ -37,7 +37,7 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
     const moved = { ...info, region: { ...info.region, peers } };
     const leaderStore = leastLoaded(
       leaderCounts,
-      voters.filter((peer) => mayLeadBy(view, moved, peer)).map(({ storeId }) => storeId),
+      voters.filter((peer) => rulesAllowLeader(view, moved, peer)).map(({ storeId }) => storeId),
 
       info.leader.storeId,
     );
@@ -69,7 +69,7 @@ function choosePeers(
     const fitting = serving.filter(
       (storeId) =>
         storeId === peer.storeId ||
-        (peerOnStore(now.region, storeId) === undefined && mayMoveBy(view, now, peer.storeId, storeId)),
+        (peerOnStore(now.region, storeId) === undefined && rulesAllowMove(view, now, peer.storeId, storeId)),
     );
     const storeId = leastLoaded(counts, fitting, peer.storeId);
     if (storeId === undefined) return undefined;

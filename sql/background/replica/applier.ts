@@ -63,8 +63,8 @@ export class Applier {
   #progress: ReplicaProgress;
   #position: ChannelPosition;
   /** The session for rows. A transaction with DDL has a session of its own, with the source's settings. */
-  #rows: ApplierSession | undefined;
-  #own: ApplierSession | undefined;
+  #rowSession: ApplierSession | undefined;
+  #ddlSession: ApplierSession | undefined;
   #isStopped = false;
 
   constructor(options: ApplierOptions) {
@@ -77,7 +77,7 @@ export class Applier {
   async run(): Promise<'drained' | 'until'> {
     const { input, delay } = this.#options;
     const session = await ApplierSession.open(this.#options);
-    this.#rows = session;
+    this.#rowSession = session;
     try {
       while (!this.#position.isAtEnd()) {
         this.#options.checkInterrupted?.();
@@ -100,18 +100,18 @@ export class Applier {
   /** Ends the open transaction, but not a running DDL statement. */
   stop(): void {
     this.#isStopped = true;
-    this.#rows?.client.kill('connection');
+    this.#rowSession?.client.kill('connection');
   }
 
   interruptStatement(): void {
-    this.#own?.client.kill('connection');
+    this.#ddlSession?.client.kill('connection');
   }
 
   #delayOf({ transaction }: SourceChunk): number {
     return (transaction && this.#options.delay?.remainingMs(transaction)) ?? 0;
   }
 
-  #admitted(events: readonly ReplayedRows[]): ReplayedRows[] {
+  #filterEvents(events: readonly ReplayedRows[]): ReplayedRows[] {
     const { filter } = this.#options;
     const admitted: ReplayedRows[] = [];
     for (const rows of events) {
@@ -180,7 +180,7 @@ export class Applier {
     for (const { transaction, steps, end } of batch) {
       const treatment = transaction === undefined ? 'ignore' : position.treatmentOf(transaction);
       if (transaction !== undefined && treatment !== 'ignore') logged.push({ transaction, firstEvent: events.length });
-      if (treatment === 'apply') for (const rows of this.#admitted(rowsOf(steps))) events.push(rows);
+      if (treatment === 'apply') for (const rows of this.#filterEvents(rowsOf(steps))) events.push(rows);
       position = position.after(transaction, end);
     }
     const { file, position: offset } = (batch.at(-1) as WholeChunk).end;
@@ -205,16 +205,16 @@ export class Applier {
     const statement = first.steps.find(
       (step): step is SourceStatement => step.kind === 'statement' && !isSavepoint(step),
     );
-    this.#own = statement && (await ApplierSession.open(this.#options, statement.invoker));
-    const session = this.#own ?? rows;
+    this.#ddlSession = statement && (await ApplierSession.open(this.#options, statement.invoker));
+    const session = this.#ddlSession ?? rows;
     try {
       await this.#applyChunks(session, transaction);
     } catch (error) {
       throw new ApplyFailure(error, transaction, session.event ?? statement);
     } finally {
       await session.rollback();
-      await this.#own?.close();
-      this.#own = undefined;
+      await this.#ddlSession?.close();
+      this.#ddlSession = undefined;
     }
   }
 
@@ -265,7 +265,7 @@ export class Applier {
   /** The rows of an XA transaction are stored, and applied when it commits. */
   async #applyRows(session: ApplierSession, events: readonly ReplayedRows[], xid: string | undefined): Promise<void> {
     await session.begin();
-    if (xid === undefined) return session.replay(this.#admitted(events));
+    if (xid === undefined) return session.replay(this.#filterEvents(events));
     for (const rows of events) await session.storePrepared(xid, this.#options.input.decoder.pack(rows), rows.timeZone);
   }
 
@@ -273,7 +273,7 @@ export class Applier {
     const { decoder } = this.#options.input;
     const isKnown = await session.takePrepared(xid, async (events) => {
       if (commits)
-        await session.replay(this.#admitted(events.map(({ bytes, timeZone }) => decoder.unpack(bytes, timeZone))));
+        await session.replay(this.#filterEvents(events.map(({ bytes, timeZone }) => decoder.unpack(bytes, timeZone))));
     });
     if (!isKnown) throw sqlErrors.xaerNota();
   }

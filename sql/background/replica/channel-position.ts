@@ -28,12 +28,12 @@ export function transactionId(transaction: SourceTransaction): string {
 /** Immutable, so that a failed batch leaves the committed position as it was. */
 export class ChannelPosition {
   readonly #rules: PositionRules;
-  readonly #place: Omit<AppliedPosition, 'gtids'>;
+  readonly #position: Omit<AppliedPosition, 'gtids'>;
   readonly #gtids: GtidSet;
 
   private constructor(rules: PositionRules, place: Omit<AppliedPosition, 'gtids'>, gtids: GtidSet) {
     this.#rules = rules;
-    this.#place = place;
+    this.#position = place;
     this.#gtids = gtids;
   }
 
@@ -42,7 +42,7 @@ export class ChannelPosition {
   }
 
   get stored(): AppliedPosition {
-    return { ...this.#place, gtids: this.#gtids.toString() };
+    return { ...this.#position, gtids: this.#gtids.toString() };
   }
 
   treatmentOf({ gtid, serverId }: SourceTransaction): Treatment {
@@ -51,14 +51,14 @@ export class ChannelPosition {
       return 'ignore';
     }
     if (ignoredServerIds.includes(serverId)) return 'ignore';
-    return (this.#place.skipEvents ?? 0) > 0 ? 'skip' : 'apply';
+    return (this.#position.skipEvents ?? 0) > 0 ? 'skip' : 'apply';
   }
 
   /** Returns the position after a transaction, or after events between transactions. */
   after(transaction: SourceTransaction | undefined, { file, position, eventCount }: TransactionEnd): ChannelPosition {
-    const { skipEvents = 0 } = this.#place;
+    const { skipEvents = 0 } = this.#position;
     if (transaction === undefined || this.treatmentOf(transaction) === 'ignore') {
-      return new ChannelPosition(this.#rules, { ...this.#place, file, position }, this.#gtids);
+      return new ChannelPosition(this.#rules, { ...this.#position, file, position }, this.#gtids);
     }
     const { gtid } = transaction;
     const gtids =
@@ -69,20 +69,20 @@ export class ChannelPosition {
 
   /** Returns the number of the transaction's DDL statements that have committed ahead of its rows. */
   statementsDone(transaction: SourceTransaction): number {
-    const { partial } = this.#place;
+    const { partial } = this.#position;
     return partial?.id === transactionId(transaction) ? partial.statements : 0;
   }
 
   afterStatement(transaction: SourceTransaction): ChannelPosition {
     const partial = { id: transactionId(transaction), statements: this.statementsDone(transaction) + 1 };
-    return new ChannelPosition(this.#rules, { ...this.#place, partial }, this.#gtids);
+    return new ChannelPosition(this.#rules, { ...this.#position, partial }, this.#gtids);
   }
 
   /** Returns whether the condition of START REPLICA UNTIL holds before the transaction `next`. */
   isAtEnd(next?: SourceTransaction): boolean {
     const { until } = this.#rules;
     if (until === undefined) return false;
-    if (until.kind === 'Source') return isAtOrAfter(this.#place, until);
+    if (until.kind === 'Source') return isAtOrAfter(this.#position, until);
     const [wanted, known] = [gtidsOf(until.gtids), this.#gtids.union(this.#rules.executed)];
     if (until.kind === 'SQL_AFTER_GTIDS') return known.contains(wanted);
     return (

@@ -26,7 +26,7 @@ export class ChannelRunner implements LocalChannels {
   readonly applied = new Map<string, number>();
   readonly #options: ChannelRunOptions;
   readonly #catalog: Catalog;
-  readonly #rounds: PeriodicTask;
+  readonly #pollTask: PeriodicTask;
   readonly #runs = new Map<string, ChannelRun>();
   /** Runs that were stopped and may still be finishing a DDL statement. */
   readonly #ending = new Set<ChannelRun>();
@@ -40,27 +40,27 @@ export class ChannelRunner implements LocalChannels {
     this.#options = {
       ...options,
       onApplied: (name, count) => void this.applied.set(name, (this.applied.get(name) ?? 0) + count),
-      onChange: () => this.#rounds.wake(),
+      onChange: () => this.#pollTask.wake(),
     };
     const isActive = (): boolean => this.#channels.some(({ channel }) => channel.receives || channel.applies);
     const [timers, round] = [options.server.env.timers, (): Promise<void> => this.#round()];
-    this.#rounds = catalog.isShared
+    this.#pollTask = catalog.isShared
       ? notifiedTask({
           ...{ timers, round, notices: catalog.storage.notices, topics: ['settings', 'gateways'], pollMs: POLL_MS },
           notifiedMs: () => (isActive() ? POLL_MS : LOST_NOTICE_MS),
         })
       : new PeriodicTask({
-          ...{ timers, round, failed: () => this.#rounds.wake(POLL_MS) },
+          ...{ timers, round, failed: () => this.#pollTask.wake(POLL_MS) },
           intervalMs: () => (isActive() ? POLL_MS : Number.POSITIVE_INFINITY),
         });
   }
 
   start(): void {
-    this.#rounds.startNow();
+    this.#pollTask.startNow();
   }
 
   async refresh(): Promise<void> {
-    this.#rounds.wake(POLL_MS);
+    this.#pollTask.wake(POLL_MS);
     await this.#round();
   }
 
@@ -78,7 +78,7 @@ export class ChannelRunner implements LocalChannels {
 
   /** The channels stay started, so another gateway or the next start resumes them. */
   async close(): Promise<void> {
-    this.#rounds.close();
+    this.#pollTask.close();
     await this.#lastRound;
     const runs = [...this.#runs.values(), ...this.#ending];
     for (const run of runs) run.stop({ isShutdown: true });
@@ -87,7 +87,7 @@ export class ChannelRunner implements LocalChannels {
 
   /** Rounds run one at a time, whether a timer or a statement asks for them. */
   #round(): Promise<void> {
-    const round = this.#lastRound.then(() => (this.#rounds.isClosed ? undefined : this.#reconcile()));
+    const round = this.#lastRound.then(() => (this.#pollTask.isClosed ? undefined : this.#reconcile()));
     this.#lastRound = round.catch(reportIfBug);
     return round;
   }
@@ -101,7 +101,7 @@ export class ChannelRunner implements LocalChannels {
       else if (!found.channel.receives) run.stopReceiving();
     }
     const current: StoredChannel[] = [];
-    for (const each of stored) current.push((await this.#claim(each)) ?? each);
+    for (const each of stored) current.push((await this.#acquireChannel(each)) ?? each);
     this.#channels = current;
     for (const name of this.applied.keys())
       if (!stored.some(({ channel }) => channel.name === name)) this.applied.delete(name);
@@ -117,7 +117,7 @@ export class ChannelRunner implements LocalChannels {
   }
 
   /** Starts a channel here if it should run and no live gateway runs it. Returns its new records. */
-  async #claim(found: StoredChannel): Promise<StoredChannel | undefined> {
+  async #acquireChannel(found: StoredChannel): Promise<StoredChannel | undefined> {
     const { storage, leases } = this.#catalog;
     const { name, receives, applies } = found.channel;
     if (!(receives || applies) || this.#runs.has(name)) return undefined;

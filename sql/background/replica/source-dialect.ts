@@ -11,8 +11,8 @@ import {
   type StringLiteral,
   statementSource,
   treeNodes,
-  withDecidedComments,
   withLowerCaseTableNames,
+  withResolvedComments,
 } from '../../../parser/index.ts';
 import { withMysqlMeaning } from '../../execution/ddl/compatibility/mysql-meaning.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
@@ -36,7 +36,7 @@ export function inOwnDialect(given: Buffer, dialect: Dialect): LoggedStatement {
   const { source, database, schema, parsing, foldsNames } = dialect;
   const mode = parsing.sqlMode ?? DEFAULT_PARSER_MODE;
   // MySQL logs a versioned comment that it has skipped as an ordinary comment.
-  const text = withDecidedComments(given, mode, source.server.product === 'mysql');
+  const text = withResolvedComments(given, mode, source.server.product === 'mysql');
   const parsed = (own: Buffer): LoggedStatement => ({
     text: own,
     statement: parse(own, textOptions(parsing)),

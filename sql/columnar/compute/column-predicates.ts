@@ -15,7 +15,7 @@ import {
 import { conjuncts } from '../../planning/plan/expressions.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { type NumberForm, numberFormOf } from '../storage/number-form.ts';
-import { isFixed, isQuiet } from './fixed.ts';
+import { isRowIndependent, raisesNoWarnings } from './fixed.ts';
 import { comparableNumber } from './form.ts';
 
 /** One end of a range. NaN stands for NULL and matches nothing. */
@@ -47,7 +47,7 @@ export function columnPredicatesOf(
 ): readonly ColumnPredicate[] {
   const predicates: ColumnPredicate[] = [];
   for (const condition of conditions.flatMap(conjuncts)) {
-    if (!isQuiet(condition, evaluation)) break;
+    if (!raisesNoWarnings(condition, evaluation)) break;
     const predicate = condition.kind === 'call' ? predicateOf(condition, plan, evaluation) : undefined;
     if (predicate !== undefined) predicates.push(predicate);
   }
@@ -92,15 +92,15 @@ function numericPredicateOf(
     comparableNumber(form, compileExpression(fixed).evaluateRow(NO_ROW, evaluation));
   if (name === 'in') {
     const items = args.slice(1);
-    const isPlain = first.kind === 'column' && items.every(isFixed);
+    const isPlain = first.kind === 'column' && items.every(isRowIndependent);
     return isPlain
       ? { column, kind: 'members', members: items.map((item) => numberOf(item) ?? Number.NaN) }
       : undefined;
   }
-  const [value, operator, fixed] = isFixed(first)
+  const [value, operator, fixed] = isRowIndependent(first)
     ? [second, MIRRORED[name], first]
     : [first, MIRRORED[name] && name, second];
-  if (operator === undefined || value.kind !== 'column' || !isFixed(fixed)) return undefined;
+  if (operator === undefined || value.kind !== 'column' || !isRowIndependent(fixed)) return undefined;
   const number = numberOf(fixed);
   if (number === undefined) return undefined;
   if (operator === '<>') return { column, kind: 'other than', number };

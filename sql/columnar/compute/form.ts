@@ -130,7 +130,7 @@ export class ValueList implements ValuePool {
  * Returns a value that compares with encoded numbers as `value` does. A TIMESTAMP in the second occurrence of a period
  * equals none of them, and sorts just before the period's end.
  */
-export function amongNumbers(value: Datum, type: FieldType): Datum {
+export function toNumericOperand(value: Datum, type: FieldType): Datum {
   if (value === null || type.name !== 'timestamp' || (value as DateTime).repeatSeconds === 0) return value;
   return (value as DateTime).repeatEnd().plus(0, -0.5) ?? value;
 }

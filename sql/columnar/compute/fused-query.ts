@@ -11,7 +11,7 @@ import {
   type Operator,
   SpillableRowBuffer,
 } from '../../../engine/index.ts';
-import { compileWatched, currentWatch } from '../../execution/executor/compile-plan.ts';
+import { compileInstrumented, currentProfiler } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
@@ -20,7 +20,7 @@ import { KernelState } from './kernel.ts';
 import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
 import { builderFor } from './pipeline/builder.ts';
 import { fallbackOf, forgetStatistics, noteFallback } from './pipeline/fallback.ts';
-import { HeldMemory, isOutOfMemory } from './pipeline/held-memory.ts';
+import { isOutOfMemory, ScopedMemoryTracker } from './pipeline/held-memory.ts';
 import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
 import { operatorStream } from './pipeline/operator-stream.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
@@ -40,12 +40,12 @@ export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFac
   for (const scan of localScansOf(plan)) parts.viewOf(scan);
   const others = new WeakMap<PhysicalPlan, OperatorFactory>();
   const factoryOf = (part: PhysicalPlan): OperatorFactory => {
-    const known = others.get(part) ?? compileWatched(watch, () => parts.factoryOf(part));
+    const known = others.get(part) ?? compileInstrumented(watch, () => parts.factoryOf(part));
     others.set(part, known);
     return known;
   };
-  const watch = currentWatch();
-  const whole = (): OperatorFactory => compileWatched(watch, parts.whole);
+  const watch = currentProfiler();
+  const whole = (): OperatorFactory => compileInstrumented(watch, parts.whole);
   return (context) => new FusedQuery(plan, { ...parts, factoryOf, watch, context }, whole);
 }
 
@@ -57,17 +57,17 @@ class FusedQuery implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalPlan;
   readonly #statement: FusedStatement;
-  readonly #whole: () => OperatorFactory;
+  readonly #fallbackFactory: () => OperatorFactory;
   #running: { readonly attempt: Attempt; readonly batches: AsyncGenerator<Batch, void> } | undefined;
   #hasReturnedRows = false;
   /** The ordinary operator that takes over after a fallback. */
-  #instead: Operator | undefined;
+  #fallback: Operator | undefined;
 
   constructor(plan: PhysicalPlan, statement: FusedStatement, whole: () => OperatorFactory) {
     this.output = typesOf(plan);
     this.#plan = plan;
     this.#statement = statement;
-    this.#whole = whole;
+    this.#fallbackFactory = whole;
   }
 
   async open(): Promise<void> {
@@ -77,7 +77,7 @@ class FusedQuery implements Operator {
   }
 
   async next(): Promise<Batch | null> {
-    if (this.#instead !== undefined) return this.#instead.next();
+    if (this.#fallback !== undefined) return this.#fallback.next();
     if (this.#running === undefined) {
       const attempt = new Attempt(this.#statement);
       this.#running = { attempt, batches: this.#run(attempt) };
@@ -107,8 +107,8 @@ class FusedQuery implements Operator {
 
   async #fallBack(): Promise<Operator> {
     await this.close();
-    const instead = this.#whole()(this.#statement.context);
-    this.#instead = instead;
+    const instead = this.#fallbackFactory()(this.#statement.context);
+    this.#fallback = instead;
     const statistics = this.#statement.watch?.countFor(this.#plan);
     if (statistics !== undefined) statistics.isColumnar = this.#plan.kind === 'scan';
     await instead.open();
@@ -116,9 +116,9 @@ class FusedQuery implements Operator {
   }
 
   async close(): Promise<void> {
-    const [running, instead] = [this.#running, this.#instead];
+    const [running, instead] = [this.#running, this.#fallback];
     this.#running = undefined;
-    this.#instead = undefined;
+    this.#fallback = undefined;
     await running?.batches.return();
     await running?.attempt.close();
     await instead?.close();
@@ -136,7 +136,7 @@ class FusedQuery implements Operator {
     }
     const stream = await builder.stream(plan, { isOutput: true });
     const state = new KernelState(attempt.memory);
-    const output = new RowsSink(numberRows, new HeldMemory(UNTRACKED, MAX_OUTPUT_BYTES));
+    const output = new RowsSink(numberRows, new ScopedMemoryTracker(UNTRACKED, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;
     try {
       for await (const _ of drive(stream, output.sink, builder.pacing, state)) {

@@ -18,7 +18,7 @@ import { KeyIndex } from './groups/key-index.ts';
 import { KeyTable, NOT_FOUND } from './groups/key-table.ts';
 import { countOf, mergedCountOf, sumOf, varianceOf } from './groups/sums.ts';
 import { type ComputedColumn, rowsOfColumns } from './pipeline/buffers.ts';
-import { HeldMemory } from './pipeline/held-memory.ts';
+import { ScopedMemoryTracker } from './pipeline/held-memory.ts';
 import type { ComputedRows } from './source.ts';
 import { newScope, type Sink } from './stream.ts';
 import { NULL_TERM, type Term, TermWriter } from './term.ts';
@@ -61,7 +61,7 @@ export class Groups {
   readonly #evaluation: EvaluationContext;
   readonly #memory: MemoryTracker;
   /** The memory of the DISTINCT aggregates' sets, which the result does not need. */
-  readonly #distinctMemory: HeldMemory;
+  readonly #distinctMemory: ScopedMemoryTracker;
   /** The keys that distinguish groups. The others are functionally dependent on them. */
   readonly #keys: readonly Expression[];
   readonly #index: KeyIndex;
@@ -78,7 +78,7 @@ export class Groups {
     this.#plan = plan;
     this.#evaluation = evaluation;
     this.#memory = memory;
-    this.#distinctMemory = new HeldMemory(memory);
+    this.#distinctMemory = new ScopedMemoryTracker(memory);
     this.#keys = groupBy.filter((_, k) => !determined.includes(k));
     this.#index = new KeyIndex(
       this.#keys.map(({ type }) => type),

@@ -24,7 +24,7 @@ import type { SpillTarget } from './spill/spilled-rows.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
-import { atTheirPositions, keptColumns } from './wanted-columns.ts';
+import { atOriginalPositions, keptColumns } from './wanted-columns.ts';
 
 /**
  * Removes duplicate join keys, such as a condition repeated in each branch of an OR. A single key may then allow direct
@@ -95,7 +95,7 @@ export class JoinBuild extends HashedSide {
         const term = this.keys[k]!.stored(writer, terms.term(key));
         return this.plan.nullSafe[k] === true ? nullAsValue(writer, term) : term;
       });
-      const kept = [...keys.map(present), ...keptColumns(columns, this.wanted).map((column) => column())];
+      const kept = [...keys.map(asNonNull), ...keptColumns(columns, this.wanted).map((column) => column())];
       const table = writer.constant(this, 'table', () => this.build.rowsFor(kept.map(shapeOf)));
       for (const key of keys) {
         if (key.nullable) writer.line(`if (${isNull(key)}) { ${table}.hasNull = true; continue; }`);
@@ -129,7 +129,7 @@ export class JoinBuild extends HashedSide {
   /** Returns the right side's columns, with the terms that `termOf` makes for their shapes. */
   rightColumns(termOf: (shape: ColumnShape) => Term): Columns {
     const shapes = this.table?.shapes.slice(this.plan.rightKeys.length) ?? [];
-    return atTheirPositions(
+    return atOriginalPositions(
       shapes.map((shape) => () => termOf(shape)),
       this.wanted,
       this.rightWidth,
@@ -172,7 +172,7 @@ export class JoinBuild extends HashedSide {
       });
     // Load the columns first: variables declared inside the inner loop are out of scope after it.
     for (const column of conditions.flatMap((condition) => compileExpression(condition).columns)) columns[column]?.();
-    const right = atTheirPositions(keptAt(type === 'left'), this.wanted, this.plan.right.columns.length);
+    const right = atOriginalPositions(keptAt(type === 'left'), this.wanted, this.plan.right.columns.length);
     const pairs = [...columns, ...right];
     const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
     const skipOthers = (): void => {
@@ -251,12 +251,12 @@ function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: read
 /** For `<=>`, returns a key in which NULL is a number that equals itself. */
 function nullAsValue(writer: KernelWriter, term: Term): Term {
   if (!term.nullable) return term;
-  if (term.form.kind === 'id') return present(term);
+  if (term.form.kind === 'id') return asNonNull(term);
   const code = writer.bind(`(${isNull(term)} ? Infinity : ${term.code})`);
   return { ...term, code, nullable: false, greatest: Number.POSITIVE_INFINITY };
 }
 
 /** Marks a term as not nullable, for use after the NULL check. */
-function present(term: Term): Term {
+function asNonNull(term: Term): Term {
   return { ...term, nullable: false };
 }

@@ -12,13 +12,13 @@ import { SpilledRows, type SpillTarget } from './spill/spilled-rows.ts';
 const MAX_SPREAD = 8;
 const SMALL_RANGE = 65_536;
 /** Differences between keys must fit in 32 bits. */
-const LONGEST_RANGE = 2 ** 31 - 1;
+const MAX_KEY_RANGE = 2 ** 31 - 1;
 /**
  * The share of rows that may collide with another key. With more collisions than this, a hash spreads the keys better.
  */
 const MAX_COLLISION_SHARE = 0.5;
 /** Small tables get extra buckets, so that most probes without a match hit an empty bucket. */
-const FEWEST_BUCKETS = 16_384;
+const MIN_BUCKETS = 16_384;
 
 /** The typical size of the index for each row. */
 const INDEX_BYTES = 12;
@@ -121,7 +121,7 @@ export class JoinTable extends NumberRows {
       const chains = chain(new Int32Array(range), offsetsOf(keys, this.count, first, 0), -1);
       return { ...chains, first, shift: 0, isExact: true };
     }
-    return range <= LONGEST_RANGE ? this.#byHighBits(keys, first, range) : undefined;
+    return range <= MAX_KEY_RANGE ? this.#byHighBits(keys, first, range) : undefined;
   }
 
   /**
@@ -130,7 +130,7 @@ export class JoinTable extends NumberRows {
    */
   #byHighBits(keys: NumberColumn, first: number, range: number): JoinIndex | undefined {
     let shift = 1;
-    while (range / 2 ** shift > Math.max(FEWEST_BUCKETS, this.count * MAX_SPREAD)) shift++;
+    while (range / 2 ** shift > Math.max(MIN_BUCKETS, this.count * MAX_SPREAD)) shift++;
     const heads = new Int32Array(Math.floor(range / 2 ** shift) + 1);
     const chains = chain(heads, offsetsOf(keys, this.count, first, shift), -1);
     const { next } = chains;
@@ -143,7 +143,7 @@ export class JoinTable extends NumberRows {
   }
 
   #byHash(): JoinIndex {
-    let size = FEWEST_BUCKETS;
+    let size = MIN_BUCKETS;
     while (size < this.count * 2) size *= 2;
     return {
       ...chain(new Int32Array(size), this.hash.ofRows(this.columns, this.count, this.memory), size - 1),

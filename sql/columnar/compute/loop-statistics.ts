@@ -3,11 +3,11 @@
  * time is measured from when it starts until the whole loop ends.
  */
 
-import type { OperatorStatistics, OperatorWatch } from '../../execution/executor/instrumented-operator.ts';
+import type { OperatorProfiler, OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
 import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
 
 /** Starts timing the step. */
-export function watchedLoop(statistics: OperatorStatistics, watch: OperatorWatch): WatchedLoop {
+export function watchedLoop(statistics: OperatorStatistics, watch: OperatorProfiler): WatchedLoop {
   const startMs = watch.nowMs();
   statistics.loops++;
   return {

@@ -9,13 +9,15 @@ import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, TermWriter } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
-import { atTheirPositions, keptColumns } from './wanted-columns.ts';
+import { atOriginalPositions, keptColumns } from './wanted-columns.ts';
 
 /** Swapping pays if the right side has this many times more rows. */
-const MUCH_LARGER = 4;
+const MIN_SIZE_RATIO = 4;
 
 export function isMarkedJoin({ type, left, right, nullSafe }: PhysicalHashJoin): boolean {
-  return !nullSafe.includes(true) && (type === 'semi' || type === 'anti') && rowsOf(right) > rowsOf(left) * MUCH_LARGER;
+  return (
+    !nullSafe.includes(true) && (type === 'semi' || type === 'anti') && rowsOf(right) > rowsOf(left) * MIN_SIZE_RATIO
+  );
 }
 
 /** Returns the estimated number of rows after the plan's conditions. */
@@ -60,15 +62,15 @@ export class MarkedJoin extends HashedSide {
       const kept = table.shapes
         .slice(keys.length)
         .map((shape, c) => lazyColumn(writer, shape, () => `${arrays[keys.length + c]}[${row}]`));
-      const pairs: Columns = [...this.#atTheirPositions(kept), ...columns];
+      const pairs: Columns = [...this.#atOriginalPositions(kept), ...columns];
       const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
       for (const condition of conditions) writer.line(`if (!(${pairTerms.truth(condition)})) continue;`);
       writer.line(`${marks}[${row}] = 1;`);
     };
   }
 
-  #atTheirPositions(kept: Columns): Columns {
-    return atTheirPositions(kept, this.wanted, this.plan.left.columns.length);
+  #atOriginalPositions(kept: Columns): Columns {
+    return atOriginalPositions(kept, this.wanted, this.plan.left.columns.length);
   }
 
   /** The left rows that the join outputs. */
@@ -84,7 +86,7 @@ export class MarkedJoin extends HashedSide {
       steps: [
         (writer, columns, next) => {
           writer.line(`if (${writer.constant(this, 'marks', () => this.#marks)}[i] !== ${wanted}) continue;`);
-          next(this.#atTheirPositions(columns));
+          next(this.#atOriginalPositions(columns));
         },
       ],
     };

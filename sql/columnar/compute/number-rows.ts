@@ -11,7 +11,7 @@ export type NumberColumn = Int32Array | Float64Array;
 /** The encoding, nullability and bounds of a column. The bounds may be wider than the actual values. */
 export type ColumnShape = Omit<Term, 'code'>;
 
-const FIRST_ROWS = 1024;
+const INITIAL_ROWS = 1024;
 const MAX_INT32 = 2 ** 31 - 1;
 
 export function shapeOf({ form, nullable, least, greatest }: Term): ColumnShape {
@@ -44,13 +44,15 @@ export class NumberRows {
   protected readonly memory: MemoryTracker;
   #bytes = 0;
   count = 0;
-  capacity = FIRST_ROWS;
+  capacity = INITIAL_ROWS;
 
   /** Throws error 1037 if the memory quota is exceeded, here and in `grow`. */
   constructor(shapes: readonly ColumnShape[], memory: MemoryTracker) {
     this.shapes = [...shapes];
     this.memory = memory;
-    this.columns = shapes.map((shape) => (isNarrow(shape) ? new Int32Array(FIRST_ROWS) : new Float64Array(FIRST_ROWS)));
+    this.columns = shapes.map((shape) =>
+      isNarrow(shape) ? new Int32Array(INITIAL_ROWS) : new Float64Array(INITIAL_ROWS),
+    );
     this.#chargeColumns();
   }
 

@@ -11,7 +11,7 @@ import {
   isPure,
 } from '../../../engine/index.ts';
 import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
-import { isFixed, isQuiet } from './fixed.ts';
+import { isRowIndependent, raisesNoWarnings } from './fixed.ts';
 import { type Form, formOf, NO_ID, ValueList, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
 import { boxedTerm, boxedWide, isMemoized, tableOf } from './terms/boxed.ts';
@@ -243,8 +243,8 @@ class Compiler implements TermContext {
   /** Returns whether the expression has one value, which can be computed in advance without a warning. */
   #isConstant(expression: Expression): boolean {
     if (expression.kind === 'constant') return true;
-    if (!isFixed(expression) || !compiledOf(expression).constant) return false;
-    return compiledOf(expression).quiet || (isPure(expression) && isQuiet(expression, this.evaluation));
+    if (!isRowIndependent(expression) || !compiledOf(expression).constant) return false;
+    return compiledOf(expression).quiet || (isPure(expression) && raisesNoWarnings(expression, this.evaluation));
   }
 
   /** Returns the form of a constant. A decimal keeps the scale of its value, which may differ from that of its type. */

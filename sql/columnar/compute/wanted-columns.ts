@@ -6,20 +6,20 @@ import { Unsupported } from './form.ts';
 import type { Columns } from './term.ts';
 
 /** Column positions, or undefined for all columns. */
-export type WantedColumns = ReadonlySet<number> | undefined;
+export type RequiredColumns = ReadonlySet<number> | undefined;
 
 export function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
   return new Set(expressions.flatMap((expression) => compileExpression(expression).columns));
 }
 
-export function withColumnsIn(wanted: WantedColumns, expressions: readonly Expression[]): WantedColumns {
+export function withColumnsIn(wanted: RequiredColumns, expressions: readonly Expression[]): RequiredColumns {
   return wanted && new Set([...wanted, ...columnsIn(expressions)]);
 }
 
 /** Returns the columns of each side that are needed after the probe. Use as a join key does not count. */
-export function wantedOfJoin(
+export function requiredJoinColumns(
   { left, right, type, conditions }: PhysicalHashJoin,
-  wanted: WantedColumns,
+  wanted: RequiredColumns,
 ): { readonly left: ReadonlySet<number>; readonly right: ReadonlySet<number> } {
   const width = left.columns.length;
   const isWide = type === 'inner' || type === 'left';
@@ -37,7 +37,7 @@ export function keptColumns<T>(columns: readonly T[], wanted: ReadonlySet<number
 }
 
 /** Reverses `keptColumns`. Returns `width` columns, of which only the stored ones can be loaded. */
-export function atTheirPositions(kept: Columns, wanted: ReadonlySet<number>, width: number): Columns {
+export function atOriginalPositions(kept: Columns, wanted: ReadonlySet<number>, width: number): Columns {
   let next = 0;
   return Array.from({ length: width }, (_, c) =>
     wanted.has(c)

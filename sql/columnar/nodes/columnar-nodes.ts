@@ -76,7 +76,9 @@ export class ColumnarNodes {
     const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(reportIfBug)));
     const hadNodes = this.hasNodes;
     this.#nodes = nodes;
-    this.#statuses = statuses.map((status) => (status !== undefined && this.#fits(status) ? status : undefined));
+    this.#statuses = statuses.map((status) =>
+      status !== undefined && this.#isCompatible(status) ? status : undefined,
+    );
     const ready = this.#readyTables();
     const isSame = ready.size === this.#ready.size && [...ready].every((id) => this.#ready.has(id));
     this.#ready = ready;
@@ -92,7 +94,7 @@ export class ColumnarNodes {
     return databases.some(({ tables }) => [...tables.values()].some((table) => columnarReplicasOf(table) > 0));
   }
 
-  #fits({ build, nodes }: NodeStatus): boolean {
+  #isCompatible({ build, nodes }: NodeStatus): boolean {
     return build === this.#options.build && nodes.join() === this.#nodes.join();
   }
 

@@ -60,7 +60,7 @@ class Exchange implements Operator {
     for (let node = 0; node < nodes.nodes; node++) {
       const part = newPart(nodes);
       this.#open.add(part);
-      this.#ask(part, { node, tables: this.#tables, ts, query });
+      this.#requestRows(part, { node, tables: this.#tables, ts, query });
     }
   }
 
@@ -84,7 +84,7 @@ class Exchange implements Operator {
     return Buffer.concat([u32(packed.length), packed, pack(task)]);
   }
 
-  #ask(part: number, first?: PartStart): void {
+  #requestRows(part: number, first?: PartStart): void {
     const wake = (): void => {
       const waiting = this.#wake;
       this.#wake = undefined;
@@ -111,7 +111,7 @@ class Exchange implements Operator {
       if (next !== undefined) {
         const { part, message } = next;
         if (message[0] === PART_ROWS) {
-          this.#ask(part);
+          this.#requestRows(part);
           return decodeBatch(message.subarray(1), this.output);
         }
         this.#open.delete(part);

@@ -5,8 +5,8 @@
 
 import { type Key, keyOf } from '../../../base/index.ts';
 import {
-  type AdminAnswer,
-  type AdminQuestion,
+  type AdminRequest,
+  type AdminResponse,
   COLUMNAR_NODES_TOPIC,
   type ColumnarNodeList,
   columnarNodes,
@@ -26,7 +26,7 @@ const LIST_KEY: Key = keyOf('mshoal:columnar:nodes');
  */
 export function withColumnarNodeList(pd: PdAdmin, storage: Storage): PdAdmin {
   if (capabilitiesOf(storage).hasPdExtensions) return pd;
-  const ask = async (question: AdminQuestion): Promise<unknown> => {
+  const ask = async (question: AdminRequest): Promise<unknown> => {
     switch (question.kind) {
       case 'columnar-nodes':
         return columnarNodes(decode(await storage.getLatest(LIST_KEY)));
@@ -39,7 +39,7 @@ export function withColumnarNodeList(pd: PdAdmin, storage: Storage): PdAdmin {
         return await pd.ask(question);
     }
   };
-  return { ask: (question) => ask(question) as Promise<AdminAnswer<(typeof question)['kind']>> };
+  return { ask: (question) => ask(question) as Promise<AdminResponse<(typeof question)['kind']>> };
 }
 
 async function changeList(

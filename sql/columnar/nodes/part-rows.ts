@@ -29,8 +29,8 @@ export class PartRows implements RowsSink<Batch> {
   readonly #evaluation: EvaluationContext;
   readonly #nodes: number;
   readonly #key: CompiledExpression | undefined;
-  readonly #asker: number | undefined;
-  readonly #held: RowStore;
+  readonly #requestingNode: number | undefined;
+  readonly #bufferedRows: RowStore;
 
   constructor(
     types: readonly FieldType[],
@@ -38,34 +38,34 @@ export class PartRows implements RowsSink<Batch> {
     { key, asker }: QueryPart,
     { evaluation, nodes }: { readonly evaluation: EvaluationContext; readonly nodes: number },
   ) {
-    this.#held = new RowStore(types);
+    this.#bufferedRows = new RowStore(types);
     this.#window = window;
     this.#evaluation = evaluation;
     this.#nodes = nodes;
     this.#key = key && compileExpression(key);
-    this.#asker = asker;
+    this.#requestingNode = asker;
   }
 
   async take(batch: Batch): Promise<void> {
-    this.#held.append(this.#wantedOf(batch));
-    const { length, columns } = this.#held;
+    this.#bufferedRows.append(this.#rowsForRequester(batch));
+    const { length, columns } = this.#bufferedRows;
     if (length < MESSAGE_ROWS && length * columns.length < MESSAGE_VALUES) return;
     this.flush();
     await this.#window.untilRoom();
   }
 
-  #wantedOf(batch: Batch): Batch {
+  #rowsForRequester(batch: Batch): Batch {
     if (this.#key === undefined) return batch;
     const keys = this.#key.evaluate(batch, this.#evaluation).values;
     const selection: number[] = [];
     for (let row = 0; row < batch.length; row++) {
-      if (shardOfValue(keys[row]!, this.#nodes) === this.#asker) selection.push(row);
+      if (shardOfValue(keys[row]!, this.#nodes) === this.#requestingNode) selection.push(row);
     }
     return selection.length === batch.length ? batch : gatherBatch(batch, selection);
   }
 
   flush(): void {
-    const held = this.#held;
+    const held = this.#bufferedRows;
     if (held.length === 0) return;
     this.#window.send('values', held.length, Buffer.concat([MARK, encodeBatch(held.view())]));
     held.clear();

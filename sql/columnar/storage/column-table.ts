@@ -24,7 +24,7 @@ import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
 import { chooseMerge, mergeBlocks, type SealedBlock } from './compaction.ts';
-import { APPENDED_ROWS, COMPACTION_MS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
+import { APPENDED_ROWS, COMPACTION_MS, FOLDED_BYTES, HISTORY_RETENTION_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
 import { NEVER, Removals } from './removals.ts';
 import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
@@ -169,7 +169,7 @@ export class ColumnTable {
     }
     this.#lastLoaded = keys.keyAt(rows.count - 1);
     for (let from = 0; from < rows.count; ) {
-      const count = Math.min(this.#room(), rows.count - from);
+      const count = Math.min(this.#nextAppendRows(), rows.count - from);
       this.#append({ bytes: rows.bytes, places: rows.places.subarray(4 * from, 4 * (from + count)), count });
       this.#sealIfFull();
       from += count;
@@ -186,7 +186,7 @@ export class ColumnTable {
   }
 
   /** Returns the number of rows to append next. */
-  #room(): number {
+  #nextAppendRows(): number {
     return Math.min(APPENDED_ROWS, this.#storage.blockRows - (this.#open?.block.length ?? 0));
   }
 
@@ -304,7 +304,7 @@ export class ColumnTable {
     versions.reverse();
     this.#removeExisting(firstTimes);
     for (let from = 0; from < versions.length; ) {
-      const some = versions.slice(from, from + this.#room());
+      const some = versions.slice(from, from + this.#nextAppendRows());
       const block = this.#append(packedRows(some), new Float64Array(some.map(({ time }) => time)));
       for (const [i, { removed }] of some.entries()) {
         if (removed === NEVER) this.rows++;
@@ -382,8 +382,8 @@ export class ColumnTable {
     const compacted = this.#compacted;
     if (compacted?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, COMPACTION_MS) < compacted.ts)
       return false;
-    this.forgetHistory(KEPT_MS, FOLDED_BYTES);
-    const oldest = this.#timeBefore(KEPT_MS);
+    this.forgetHistory(HISTORY_RETENTION_MS, FOLDED_BYTES);
+    const oldest = this.#timeBefore(HISTORY_RETENTION_MS);
     const blocks = chooseMerge(this.#sealed, oldest, this.#storage);
     this.#compacted = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
     if (blocks.length === 0) return false;

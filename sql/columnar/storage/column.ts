@@ -83,7 +83,7 @@ export class Column {
   /** The size of the values of a `values` part. */
   #valueBytes = 0;
   /** Finds the entries of a `texts` part. It exists only while rows are appended. */
-  #own: BlockDictionary | undefined;
+  #blockDictionary: BlockDictionary | undefined;
 
   /** `dictionary`: shared by the blocks of a table. */
   constructor(type: FieldType, dictionary: Dictionary) {
@@ -94,11 +94,11 @@ export class Column {
       const values = form.kind === 'real' ? new Float64Array(FIRST_ROWS) : new Int32Array(FIRST_ROWS);
       this.#part = {
         ...{ kind: 'numbers', form, values, nulls: undefined, least: Infinity, greatest: -Infinity },
-        packs: noPacks(),
+        packs: emptyZoneMap(),
       };
-    } else if (type.class === 'bytes') this.#part = noTexts('binary');
+    } else if (type.class === 'bytes') this.#part = emptyTextsPart('binary');
     else if (type.class !== 'string') this.#part = { kind: 'values', values: [] };
-    else if (dictionary.isFull) this.#part = noTexts('ascii');
+    else if (dictionary.isFull) this.#part = emptyTextsPart('ascii');
     else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
   }
 
@@ -118,7 +118,7 @@ export class Column {
   append(added: readonly Datum[]): void {
     let rest = added;
     while (rest.length > 0) rest = this.#take(rest);
-    if (this.#length === BLOCK_ROWS) this.#own = undefined;
+    if (this.#length === BLOCK_ROWS) this.#blockDictionary = undefined;
   }
 
   /**
@@ -167,9 +167,9 @@ export class Column {
       return;
     }
     const values = valuesIn(part, undefined, 0, length);
-    if (part.kind === 'codes') this.#part = noTexts('ascii');
+    if (part.kind === 'codes') this.#part = emptyTextsPart('ascii');
     else if (part.kind === 'numbers' && toInteger(part.form, value) !== undefined) {
-      this.#part = noLimbs(part.form, hasUnsignedLimbs(this.type));
+      this.#part = emptyWidePart(part.form, hasUnsignedLimbs(this.type));
     } else this.#part = { kind: 'values', values: [] };
     this.#length = 0;
     this.append(values);
@@ -195,7 +195,7 @@ export class Column {
       values[start + taken] = number;
       if (number < least) least = number;
       if (number > greatest) greatest = number;
-      widen(packs, start + taken, number);
+      widenZoneMap(packs, start + taken, number);
     }
     this.#part = { kind: 'numbers', form, values, nulls, least, greatest, packs };
     return taken;
@@ -230,7 +230,7 @@ export class Column {
       const number = Number(integer);
       if (number < least) least = number;
       if (number > greatest) greatest = number;
-      widen(packs, row, number);
+      widenZoneMap(packs, row, number);
     }
     this.#part = { kind: 'wide', form, limbs, limbCount, isUnsigned, nulls, least, greatest, packs };
     return row - start;
@@ -252,24 +252,24 @@ export class Column {
   #takeTexts(part: TextsPart, added: readonly Datum[]): void {
     const start = this.#length;
     const codes = ensureCapacity(part.codes, start + added.length);
-    this.#own ??= new BlockDictionary(part);
+    this.#blockDictionary ??= new BlockDictionary(part);
     let { hasNulls } = part;
     for (let i = 0; i < added.length; i++) {
       const text = added[i] as string | Uint8Array | null;
       hasNulls ||= text === null;
-      codes[start + i] = text === null ? NO_TEXT : this.#own.codeOf(text);
+      codes[start + i] = text === null ? NO_TEXT : this.#blockDictionary.codeOf(text);
     }
-    this.#part = { kind: 'texts', codes, hasNulls, ...this.#own.entries };
+    this.#part = { kind: 'texts', codes, hasNulls, ...this.#blockDictionary.entries };
   }
 }
 
-function noPacks(): Float64Array {
+function emptyZoneMap(): Float64Array {
   const packs = new Float64Array((2 * BLOCK_ROWS) / PACK_ROWS);
   for (let i = 0; i < packs.length; i++) packs[i] = i % 2 === 0 ? Infinity : -Infinity;
   return packs;
 }
 
-function widen(packs: Float64Array, row: number, number: number): void {
+function widenZoneMap(packs: Float64Array, row: number, number: number): void {
   const at = 2 * Math.floor(row / PACK_ROWS);
   if (number < packs[at]!) packs[at] = number;
   if (number > packs[at + 1]!) packs[at + 1] = number;
@@ -288,13 +288,13 @@ function bytesOf(part: Exclude<ColumnPart, ValuesPart>): number {
   }
 }
 
-function noTexts(encoding: TextEntries['encoding']): TextsPart {
+function emptyTextsPart(encoding: TextEntries['encoding']): TextsPart {
   const entries = { count: 0, bytes: Buffer.alloc(0), ends: new Uint32Array(1), encoding };
   return { kind: 'texts', codes: new Int32Array(FIRST_ROWS), hasNulls: false, ...entries };
 }
 
-function noLimbs(form: NumberForm, isUnsigned: boolean): WidePart {
-  const bounds = { least: Infinity, greatest: -Infinity, packs: noPacks() };
+function emptyWidePart(form: NumberForm, isUnsigned: boolean): WidePart {
+  const bounds = { least: Infinity, greatest: -Infinity, packs: emptyZoneMap() };
   const limbs = new Int32Array(2 * FIRST_ROWS);
   return { kind: 'wide', form, limbs, limbCount: 2, isUnsigned, nulls: undefined, ...bounds };
 }

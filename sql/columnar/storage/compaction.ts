@@ -7,7 +7,7 @@ import { assert, type ColumnId } from '../../../base/index.ts';
 import type { ColumnInfo, Datum } from '../../../engine/index.ts';
 import { Column, valuesIn } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
-import { BLOCK_ROWS, MAX_DEAD_SHARE, MERGED_BLOCKS, SMALL_SHARE } from './limits.ts';
+import { BLOCK_ROWS, MAX_DEAD_SHARE, MERGED_BLOCKS, SMALL_BLOCK_RATIO } from './limits.ts';
 import { summaryOf } from './part-summary.ts';
 import { forEachRemoval, Removals, visibleRows } from './removals.ts';
 import { KeyList, NO_ROW } from './row-keys.ts';
@@ -40,12 +40,12 @@ export function chooseMerge<Block extends SealedBlock>(
     const isWasteful = dead > length * MAX_DEAD_SHARE;
     const fullness = Math.max(length / blockRows, largestColumnBytes / partBytes);
     if (isWasteful) wasteful.push({ block, fullness: fullness * (1 - dead / length) });
-    else if (fullness < SMALL_SHARE) small.push({ block, fullness });
+    else if (fullness < SMALL_BLOCK_RATIO) small.push({ block, fullness });
   }
   if (wasteful.length > 0) return fitting(wasteful, 0).blocks;
   for (const [start, first] of small.entries()) {
     const { blocks: run, fullness } = fitting(small, start);
-    if (fullness >= SMALL_SHARE || (run.length >= MERGED_BLOCKS && 2 * first.fullness <= fullness)) return run;
+    if (fullness >= SMALL_BLOCK_RATIO || (run.length >= MERGED_BLOCKS && 2 * first.fullness <= fullness)) return run;
   }
   return [];
 }

@@ -19,7 +19,7 @@ export const PACK_ROWS = 8192;
 export const MAX_DICTIONARY = 100_000;
 
 /** How long old versions are kept. Older reads go to the row store. */
-export const KEPT_MS = 60_000;
+export const HISTORY_RETENTION_MS = 60_000;
 
 /** How often blocks are checked for dead rows, unless a new one has been sealed. */
 export const COMPACTION_MS = 1000;
@@ -31,7 +31,7 @@ export const MAX_DEAD_SHARE = 0.3;
 export const FOLDED_BYTES = 16_384;
 
 /** A sealed block that is less full than this is merged with others. */
-export const SMALL_SHARE = 0.5;
+export const SMALL_BLOCK_RATIO = 0.5;
 
 /** Small blocks that would still be small together are merged only if there are this many. */
 export const MERGED_BLOCKS = 4;

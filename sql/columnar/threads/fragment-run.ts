@@ -1,9 +1,9 @@
 /** Runs one thread's share of a fragment. The thread that owns the query runs its own share in the same way. */
 
 import type { TableId } from '../../../base/index.ts';
-import { compileWatched, compileWith } from '../../execution/executor/compile-plan.ts';
+import { compileInstrumented, compileWith } from '../../execution/executor/compile-plan.ts';
 import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
-import { type OperatorStatistics, OperatorWatch } from '../../execution/executor/instrumented-operator.ts';
+import { OperatorProfiler, type OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
 import type { Task, TaskResult } from '../../offload/task.ts';
 import { TaskRun, type TaskRunOptions } from '../../offload/task-run.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
@@ -13,7 +13,7 @@ import type { TableView } from '../storage/table-view.ts';
 import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
 import { collectRows, receivedRows, type SentBatch } from './sent-rows.ts';
-import { columnIdAt, hashedView, morselView, type Share, type Stripes, stripedView } from './split-view.ts';
+import { columnIdAt, hashedView, morselView, type Stripes, stripedView, type ThreadShare } from './split-view.ts';
 
 /** What all threads of a fragment run. It is packed for the other threads. */
 export interface FragmentWork {
@@ -52,7 +52,7 @@ export interface ShareOptions extends Pick<TaskRunOptions, 'env' | 'memory' | 'i
 function splitViews(
   { nodes }: FragmentWork,
   { splits, stripes, owners }: FragmentData,
-  share: Share,
+  share: ThreadShare,
   whole: ViewOf,
 ): ViewOf {
   const views = new Map<PhysicalScan, TableView>();
@@ -79,7 +79,7 @@ function splitViews(
 export async function runShare(
   work: FragmentWork,
   data: FragmentData,
-  share: Share,
+  share: ThreadShare,
   { env, memory, sizes, viewAt, isInterrupted }: ShareOptions,
 ): Promise<ShareResult> {
   const { nodes, task, isWatched, memoryBytes } = work;
@@ -93,10 +93,12 @@ export async function runShare(
     viewOf: splitViews(work, data, share, scannedTables(viewAt, task.columnsAt!)),
     exchange: (plan) => () => receivedRows(typesOf(plan), data.inputs.get(nodes.indexOf(plan))!),
   });
-  const watch = isWatched ? new OperatorWatch(() => env.clock.monotonicMs()) : undefined;
+  const watch = isWatched ? new OperatorProfiler(() => env.clock.monotonicMs()) : undefined;
   const prepared = { plan: nodes.at(-1)!, initial: [], slotCount: task.parameters.length };
   try {
-    const query = compileWatched(watch, () => compileWith(compiler, () => new CompiledQuery(prepared, 'read', true)));
+    const query = compileInstrumented(watch, () =>
+      compileWith(compiler, () => new CompiledQuery(prepared, 'read', true)),
+    );
     const rows = await collectRows(await query.open(run), run.memory);
     const statistics = watch === undefined ? [] : nodes.map((node) => plainCopy(watch.figuresOf(node)));
     return { rows, effects: { warnings: state.warnings, warningCount: state.warningCount }, statistics };

@@ -29,15 +29,15 @@ export interface PlannerOptions {
 }
 
 /** Threads are used only if they are expected to take at most this share of the time. */
-const WORTHWHILE = 0.85;
+const MAX_PARALLEL_TIME_RATIO = 0.85;
 /** A hash of fewer values than this would give the threads unequal shares. */
-const FEWEST_VALUES = 256;
+const MIN_DISTINCT_VALUES = 256;
 /** Splitting by a column with few values is slower in proportion to this, because its largest values dominate. */
 const SKEW = 10;
 /** The share of extra time for the blocks that belong to several threads. */
 const STRIPE_ENDS = 0.15;
 /** Statistics can underestimate the distinct values of skewed strings a hundredfold. At least this share is assumed. */
-const LEAST_DISTINCT_SHARE = 0.25;
+const MIN_DISTINCT_RATIO = 0.25;
 /** These operators return the same rows in every thread. A group's values, for example, may depend on the order. */
 const REPEATED: ReadonlySet<PhysicalPlan['kind']> = new Set(['scan', 'filter', 'project', 'hash-join']);
 const NO_ROWS: PhysicalPlan = { kind: 'values', columns: [], estimatedRows: 0, rows: [] };
@@ -69,7 +69,7 @@ export class ParallelPlanner extends ExchangePlanner {
     const serial = this.#serialTime(plan);
     const best = readsAllInput(plan) ? this.parallelize(plan) : undefined;
     // The margin is part of the time, because the alternative may use threads further down.
-    const time = (best?.cost ?? Number.POSITIVE_INFINITY) / WORTHWHILE;
+    const time = (best?.cost ?? Number.POSITIVE_INFINITY) / MAX_PARALLEL_TIME_RATIO;
     const pays = best !== undefined && (this.#options.isEager || time < serial);
     choice = pays ? { plan: best, time } : { plan: undefined, time: serial };
     this.#choices.set(plan, choice);
@@ -152,7 +152,7 @@ export class ParallelPlanner extends ExchangePlanner {
     const keys = plan.kind === 'distinct' ? child.columns.keys() : plan.groupBy.flatMap((key) => columnOf(key) ?? []);
     const strings = [...keys].filter((key) => child.columns[key]!.type.class === 'string');
     const most = Math.min(rowsOf(child), Math.max(0, ...strings.map((key) => this.#valuesBelow(child, key))));
-    return { ...plan, estimatedRows: Math.max(plan.estimatedRows, most * LEAST_DISTINCT_SHARE) };
+    return { ...plan, estimatedRows: Math.max(plan.estimatedRows, most * MIN_DISTINCT_RATIO) };
   }
 
   /** Returns an upper bound of the distinct values in a column that comes from a scan, and otherwise 0. */
@@ -173,7 +173,7 @@ export class ParallelPlanner extends ExchangePlanner {
     const time = scanCost(original, rows) / threads;
     if (by === undefined) return { ...scan, split: { kind: 'morsels' }, cost: time };
     const values = valuesIn(original, by);
-    if (values < Math.min(FEWEST_VALUES, rows) || values === 0) return undefined;
+    if (values < Math.min(MIN_DISTINCT_VALUES, rows) || values === 0) return undefined;
     // Unless zone maps decide, every thread repeats the scan's filters, and then tests the rows that are left.
     const splitting = isClustered(original, by)
       ? time * STRIPE_ENDS

@@ -4,11 +4,11 @@ import { PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts'
 import { type EvaluationContext, SqlError, type SqlWarning } from '../../../engine/index.ts';
 import { compileLimit } from '../../execution/executor/compile-plan.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
-import type { OperatorWatch } from '../../execution/executor/instrumented-operator.ts';
+import type { OperatorProfiler } from '../../execution/executor/instrumented-operator.ts';
 import type { HostedStatement } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { isQuiet } from '../compute/fixed.ts';
+import { raisesNoWarnings } from '../compute/fixed.ts';
 import { Unsupported } from '../compute/form.ts';
 import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
@@ -85,7 +85,7 @@ export class ParallelQuery implements Parallelism {
       tableRows: (scan) => viewOf(scan).blocks.reduce((sum, { length }) => sum + length, 0),
       valuesIn: (scan, column) => valuesIn(scan, column, viewOf(scan)),
       isClustered: (scan, column) => stripesOf(viewOf(scan), columnIdAt(scan, column), threads) !== undefined,
-      isQuiet: (expression) => isQuiet(expression, context.evaluation),
+      isQuiet: (expression) => raisesNoWarnings(expression, context.evaluation),
       limitOf: (top) => compileLimit(top.count, top.offset)(context),
     });
   }
@@ -210,7 +210,7 @@ function reportWarnings({ warnings, warningCount }: ShareResult['effects'], eval
 }
 
 /** Adds the threads' statistics to those of the original plan. The caller counts the rows of the top operator. */
-function addStatistics(watch: OperatorWatch, nodes: readonly FragmentNode[], results: readonly ShareResult[]): void {
+function addStatistics(watch: OperatorProfiler, nodes: readonly FragmentNode[], results: readonly ShareResult[]): void {
   for (const [at, { original, role }] of nodes.entries()) {
     const shares = results.flatMap(({ statistics }) => statistics[at] ?? []);
     if (role === 'input' || shares.length === 0) continue;

@@ -9,7 +9,7 @@ import { type CacheBudget, PartCache } from '../storage/segments/part-cache.ts';
 import type { LoopSizes } from '../worker/plan-compiler.ts';
 import { VALUE_CODEC } from '../worker/replica.ts';
 import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
-import type { Share } from './split-view.ts';
+import type { ThreadShare } from './split-view.ts';
 
 /** How often an idle thread gives back cache memory that other threads need. */
 const TRIM_MS = 2000;
@@ -28,7 +28,7 @@ export interface ShareRequest {
   /** The packed `FragmentWork`. */
   readonly work: Uint8Array;
   readonly data: FragmentData;
-  readonly share: Share;
+  readonly share: ThreadShare;
   readonly views: ReadonlyMap<TableId, PortableView>;
 }
 

@@ -13,7 +13,7 @@ import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, RowTest, TableView } from '../storage/table-view.ts';
 
 /** One of the `count` threads that run a fragment. */
-export interface Share {
+export interface ThreadShare {
   readonly index: number;
   readonly count: number;
 }
@@ -38,7 +38,7 @@ function withRows(block: BlockView, rows: () => Int32Array | undefined, rowTest?
  * for each block. A thread starts with the blocks that it had in earlier queries, which are in its cache, and then
  * takes over those that the others have not reached.
  */
-export function morselView(view: TableView, owners: Int32Array, { index, count }: Share): TableView {
+export function morselView(view: TableView, owners: Int32Array, { index, count }: ThreadShare): TableView {
   const blocks = view.blocks.map((block, number) =>
     withRows(block, () => {
       const owner = Atomics.compareExchange(owners, number, 0, index + 1);
@@ -82,7 +82,7 @@ function testedBlock(block: BlockView, passing: RowTest['passing']): BlockView {
 }
 
 /** A row belongs to the thread that its value hashes to. Equal integers of different columns have the same thread. */
-export function hashedView(view: TableView, column: ColumnId, type: FieldType, share: Share): TableView {
+export function hashedView(view: TableView, column: ColumnId, type: FieldType, share: ThreadShare): TableView {
   const selector = new HashSelector(column, type, share);
   return {
     ...view,
@@ -99,7 +99,7 @@ export interface Stripes {
 /** More stripes balance the threads better, but every thread reads the blocks in which a stripe ends. */
 const STRIPES_PER_THREAD = 4;
 /** A column is clustered if the ranges of its blocks cover the range of the whole column at most this many times. */
-const MOST_OVERLAP = 2;
+const MAX_OVERLAP = 2;
 
 /** Returns stripes for a column whose values follow the order of the rows, as those of a primary key do. */
 export function stripesOf({ blocks }: TableView, column: ColumnId, threads: number): Stripes | undefined {
@@ -112,7 +112,7 @@ export function stripesOf({ blocks }: TableView, column: ColumnId, threads: numb
     covered += Math.max(0, summary.greatest - summary.least);
   }
   const stripes = threads * STRIPES_PER_THREAD;
-  const isClustered = blocks.length >= 2 * stripes && last > first && covered <= (last - first) * MOST_OVERLAP;
+  const isClustered = blocks.length >= 2 * stripes && last > first && covered <= (last - first) * MAX_OVERLAP;
   return isClustered ? { first, width: Math.ceil((last - first + 1) / stripes) } : undefined;
 }
 
@@ -120,7 +120,12 @@ export function stripesOf({ blocks }: TableView, column: ColumnId, threads: numb
  * A row belongs to the thread that owns the stripe of its value, and NULL to the first thread. The zone map decides most
  * blocks of a clustered column. All blocks must store the column as numbers.
  */
-export function stripedView(view: TableView, column: ColumnId, { first, width }: Stripes, share: Share): TableView {
+export function stripedView(
+  view: TableView,
+  column: ColumnId,
+  { first, width }: Stripes,
+  share: ThreadShare,
+): TableView {
   const { index, count } = share;
   const stripeOf = (number: number): number => Math.floor((number - first) / width);
   const isOwn = (stripe: number): boolean => ((stripe % count) + count) % count === index;
@@ -153,7 +158,13 @@ function owns(key: number, index: number, count: number): number {
   return +(Math.imul(Math.imul(key, 0x9e3779b1) >>> 16, count) >>> 16 === index);
 }
 
-function chooseOwn(keys: Int32Array, from: number, to: number, { index, count }: Share, chosen: Int32Array): number {
+function chooseOwn(
+  keys: Int32Array,
+  from: number,
+  to: number,
+  { index, count }: ThreadShare,
+  chosen: Int32Array,
+): number {
   let found = 0;
   for (let row = from; row < to; row++) {
     chosen[found] = row;
@@ -162,7 +173,7 @@ function chooseOwn(keys: Int32Array, from: number, to: number, { index, count }:
   return found;
 }
 
-function keepOwn(keys: Int32Array, selection: Int32Array, { index, count }: Share, chosen: Int32Array): number {
+function keepOwn(keys: Int32Array, selection: Int32Array, { index, count }: ThreadShare, chosen: Int32Array): number {
   let found = 0;
   for (let at = 0; at < selection.length; at++) {
     chosen[found] = selection[at]!;
@@ -174,14 +185,14 @@ function keepOwn(keys: Int32Array, selection: Int32Array, { index, count }: Shar
 class HashSelector {
   readonly #column: ColumnId;
   readonly #hasher: TextHasher | undefined;
-  readonly #share: Share;
+  readonly #share: ThreadShare;
   #keys = NO_ROWS;
   #chosen = NO_ROWS;
   /** The hashes of the last dictionary's entries, after that of NULL. */
   #hashes: { readonly entries: object; readonly values: Int32Array } | undefined;
   #last: { readonly block: BlockView; readonly keys: Int32Array } | undefined;
 
-  constructor(column: ColumnId, type: FieldType, share: Share) {
+  constructor(column: ColumnId, type: FieldType, share: ThreadShare) {
     this.#column = column;
     this.#hasher = type.class === 'string' ? new TextHasher(textOrderOf(type)) : undefined;
     this.#share = share;

@@ -17,11 +17,11 @@ import type { ShareRequest, ThreadMessage, ThreadSettings } from './query-thread
 const IDLE_MS = 300_000;
 /** After a thread has died, its successor starts no sooner than this. */
 const RESTART_MS = 10_000;
-const MOST_DEFAULT_THREADS = 8;
+const MAX_DEFAULT_THREADS = 8;
 
 /** The default leaves half of the cores to transactions. */
 export function defaultThreads(processors: number): number {
-  return Math.max(1, Math.min(MOST_DEFAULT_THREADS, Math.floor(processors / 2)));
+  return Math.max(1, Math.min(MAX_DEFAULT_THREADS, Math.floor(processors / 2)));
 }
 
 /** A query thread has died, for example because its heap was full. */

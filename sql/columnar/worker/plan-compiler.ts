@@ -1,6 +1,6 @@
 /** Compiles the parts of a plan that read columnar replicas, and leaves the others to the ordinary operators. */
 
-import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../execution/executor/compile-plan.ts';
+import { compilePlan, compileWith, currentProfiler, type PlanCompiler } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
@@ -30,7 +30,7 @@ export function columnarCompiler(options: CompilerOptions): PlanCompiler {
   const compiler: PlanCompiler = (plan, compileOperators) => {
     if (plan.kind === 'exchange') return options.exchange(plan);
     const isScan = plan.kind === 'scan' && plan.isColumnar === true;
-    const watch = isScan ? currentWatch() : undefined;
+    const watch = isScan ? currentProfiler() : undefined;
     if (watch !== undefined) watch.countFor(plan).isColumnar = true;
     const whole = isScan ? () => compileColumnScan(plan, viewOf, batchRows) : compileOperators;
     if (!isWorthFusing(plan)) return isScan ? whole() : undefined;

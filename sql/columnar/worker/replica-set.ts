@@ -5,7 +5,7 @@ import { type Env, reportIfDecoderBug, type TableId, type Ts, type ValueOrPromis
 import type { TableInfo } from '../../../engine/index.ts';
 import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
-import { encodeReplicaAck, filesOf, type ReplicaCommand, readOrder, resolveAll } from '../replica-frames.ts';
+import { decodeCommand, encodeReplicaAck, filesOf, type ReplicaCommand, resolveAll } from '../replica-frames.ts';
 import { changesIn, rowsIn, type Shard } from '../shard.ts';
 import { decodeChanges } from '../storage/change-batch.ts';
 import { BLOCK_ROWS } from '../storage/limits.ts';
@@ -48,7 +48,7 @@ export interface ReplicaSetOptions extends StorageSizes {
 }
 
 /** The files of a physical table, and the one replica that may use them. */
-interface Home {
+interface TableSlot {
   readonly files: ReplicaFiles | undefined;
   /** The number of the last replica that was started. */
   number: number;
@@ -61,7 +61,7 @@ export class ReplicaSet {
   readonly holds = new QueryHolds();
   /** By the number that the server assigned. */
   readonly #replicas = new Map<number, { readonly tableId: TableId; readonly replica: Replica }>();
-  readonly #homes = new Map<TableId, Home>();
+  readonly #tableSlots = new Map<TableId, TableSlot>();
   /**
    * The replicas that are being restored from disk. Their other commands wait, because the server takes the first
    * response as the response to `resume`.
@@ -79,7 +79,7 @@ export class ReplicaSet {
 
   /** Returns undefined if no replica of the table can serve this timestamp. */
   view(tableId: TableId, ts: Ts): ReplicaView | undefined {
-    const replica = this.#homes.get(tableId)?.replica;
+    const replica = this.#tableSlots.get(tableId)?.replica;
     return replica === undefined || replica.isClosed || replica.failure !== undefined
       ? undefined
       : replica.table.view(ts);
@@ -92,7 +92,7 @@ export class ReplicaSet {
 
   /** Resolves when the writes and deletions that have been started so far have ended. */
   async idle(): Promise<void> {
-    await Promise.all([...this.#homes.values()].map(async ({ files }) => files?.idle()));
+    await Promise.all([...this.#tableSlots.values()].map(async ({ files }) => files?.idle()));
   }
 
   /** Applies a command, and returns its acknowledgement. That is late if the disk has to catch up (backpressure). */
@@ -101,7 +101,7 @@ export class ReplicaSet {
     if (resuming !== undefined) return resuming.then(() => this.receive(number, body));
     const bytes = body.length;
     try {
-      const { order, rest } = readOrder(body);
+      const { order, rest } = decodeCommand(body);
       if (order === 'resolve-all') return resolveAll(body, (each, resolve) => this.receive(each, resolve));
       if (order === 'resume') {
         const answer = this.#resume(number, unpack<TableInfo>(rest), bytes);
@@ -110,7 +110,7 @@ export class ReplicaSet {
       }
       if (order === 'begin') this.#begin(number, unpack<ReplicaStart>(rest));
       else if (order === 'end' || order === 'forget') this.#drop(number, order === 'end');
-      else this.#follow(number, order, rest);
+      else this.#applyCommand(number, order, rest);
       const replica = this.#replicas.get(number)?.replica;
       if (replica?.failure !== undefined) throw replica.failure;
       if (replica === undefined || !this.memory.isBehind(replica)) return this.#ack(replica, bytes);
@@ -133,20 +133,20 @@ export class ReplicaSet {
   }
 
   /** Returns the home of a table for a new replica. An earlier replica is closed, and its files are discarded. */
-  #claim(tableId: TableId, number: number): Home {
+  #acquireSlot(tableId: TableId, number: number): TableSlot {
     const { env, directory, isTemporary } = this.#options;
     const files = (): ReplicaFiles | undefined =>
       directory === undefined
         ? undefined
         : new ReplicaFiles({ disk: env.disk, directory: join(directory, filesOf(tableId)), isDurable: !isTemporary });
-    const home = this.#homes.get(tableId) ?? { files: files(), number, replica: undefined };
-    this.#homes.set(tableId, home);
+    const home = this.#tableSlots.get(tableId) ?? { files: files(), number, replica: undefined };
+    this.#tableSlots.set(tableId, home);
     home.number = number;
-    this.#vacate(home);
+    this.#vacateSlot(home);
     return home;
   }
 
-  #vacate(home: Home): void {
+  #vacateSlot(home: TableSlot): void {
     const { replica } = home;
     if (replica === undefined) return;
     home.replica = undefined;
@@ -159,20 +159,20 @@ export class ReplicaSet {
     this.memory.measure(replica);
   }
 
-  #settle(tableId: TableId, home: Home, replica: Replica): void {
+  #installReplica(tableId: TableId, home: TableSlot, replica: Replica): void {
     home.replica = replica;
     this.#replicas.set(replica.id, { tableId, replica });
     this.memory.measure(replica);
   }
 
   #begin(number: number, { table, baseTs }: ReplicaStart): void {
-    const home = this.#claim(table.id, number);
-    this.#settle(table.id, home, new Replica(number, table, baseTs, home.files, this.#context));
+    const home = this.#acquireSlot(table.id, number);
+    this.#installReplica(table.id, home, new Replica(number, table, baseTs, home.files, this.#context));
   }
 
   /** Only the files of an earlier process are resumed. Those of this one may be in use, or about to be deleted. */
   async #resume(number: number, table: TableInfo, bytes: number): Promise<Buffer> {
-    const home = this.#homes.has(table.id) ? undefined : this.#claim(table.id, number);
+    const home = this.#tableSlots.has(table.id) ? undefined : this.#acquireSlot(table.id, number);
     const saved = await home?.files?.read();
     this.#resuming.delete(number);
     if (home === undefined || saved === undefined) return this.#ack(undefined, bytes);
@@ -180,11 +180,11 @@ export class ReplicaSet {
     if (replica === undefined) {
       home.files?.invalidate();
       for (const file of filesIn(saved)) home.files?.discard(file);
-    } else this.#settle(table.id, home, replica);
+    } else this.#installReplica(table.id, home, replica);
     return this.#ack(replica, bytes, replica?.table.resolvedTs);
   }
 
-  #restore(number: number, table: TableInfo, saved: SavedTable, { files }: Home): Replica | undefined {
+  #restore(number: number, table: TableInfo, saved: SavedTable, { files }: TableSlot): Replica | undefined {
     try {
       const replica = new Replica(number, table, saved, files, this.#context);
       return this.memory.hasRoomForRestored(replica) ? replica : undefined;
@@ -195,7 +195,7 @@ export class ReplicaSet {
     }
   }
 
-  #follow(number: number, order: ReplicaCommand, rest: Buffer): void {
+  #applyCommand(number: number, order: ReplicaCommand, rest: Buffer): void {
     const replica = this.#replicas.get(number)?.replica;
     // The replica has failed, and the server has already been notified.
     if (replica === undefined || replica.failure !== undefined) return;
@@ -220,17 +220,17 @@ export class ReplicaSet {
     if (entry === undefined) return;
     const { tableId, replica } = entry;
     this.#replicas.delete(number);
-    const home = this.#homes.get(tableId);
+    const home = this.#tableSlots.get(tableId);
     if (home?.replica !== replica) return;
     if (keepsFiles) {
       this.#close(replica);
       return;
     }
-    this.#vacate(home);
+    this.#vacateSlot(home);
     const isUnused = (): boolean => home.number === number;
     const remove = async (): Promise<void> => {
       await home.files?.remove(isUnused);
-      if (isUnused()) this.#homes.delete(tableId);
+      if (isUnused()) this.#tableSlots.delete(tableId);
     };
     this.holds.afterRunning(() => void remove());
   }

@@ -41,7 +41,7 @@ export class Replica implements TableStorage {
   readonly blockRows: number;
   readonly partBytes: number;
   readonly #context: ReplicaContext;
-  readonly #own = new Set<SegmentFile>();
+  readonly #segmentFiles = new Set<SegmentFile>();
   /** The total size of the replica's files, wherever they are. */
   fileBytes = 0;
   /** The reason why the replica has to be rebuilt. The server learns it from the next acknowledgement. */
@@ -78,7 +78,7 @@ export class Replica implements TableStorage {
   }
 
   #count(file: SegmentFile): void {
-    this.#own.add(file);
+    this.#segmentFiles.add(file);
     this.fileBytes += file.size;
   }
 
@@ -98,8 +98,8 @@ export class Replica implements TableStorage {
   }
 
   retire(file: SegmentFile): void {
-    assert(this.#own.has(file), 'a file is retired once, by the replica that keeps it');
-    this.#own.delete(file);
+    assert(this.#segmentFiles.has(file), 'a file is retired once, by the replica that keeps it');
+    this.#segmentFiles.delete(file);
     this.fileBytes -= file.size;
     const { files } = this;
     if (files !== undefined) this.#context.holds.afterRunning(() => files.discard(file));
@@ -140,6 +140,6 @@ export class Replica implements TableStorage {
   /** Deletes the files of a closed replica, once the running queries have ended. */
   discardFiles(): void {
     this.files?.invalidate();
-    for (const file of this.#own) this.retire(file);
+    for (const file of this.#segmentFiles) this.retire(file);
   }
 }

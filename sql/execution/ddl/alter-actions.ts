@@ -19,7 +19,7 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
-import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
+import { type BuiltColumn, buildColumn, checkName, defaultValue, forbidsLiteralDefault } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { byName, ConstraintNames } from './constraint-names.ts';
 import { charsetCollation, columnCollation, type DdlContext } from './ddl-context.ts';
@@ -32,7 +32,7 @@ import {
 } from './foreign-key.ts';
 import { expressionColumn, refreshedExpression } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
-import { optionsPlaced, partitionPlaced } from './placement-options.ts';
+import { optionsWithPolicy, partitionWithPolicy } from './placement-options.ts';
 import { sameStoredFormat } from './stored-form.ts';
 import { asKeyColumn, buildCheck, type CheckRequest, columnChecks, columnIndexes } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
@@ -99,7 +99,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
         collation: options.collation.name,
         comment: hasComment ? options.comment : draft.table.comment,
         autoIncrementStart: options.autoIncrement > 0 ? options.autoIncrement : draft.table.autoIncrementStart,
-        options: optionsPlaced(context, { ...draft.table.options, ...options.others }, action.options),
+        options: optionsWithPolicy(context, { ...draft.table.options, ...options.others }, action.options),
       };
       return;
     }
@@ -110,7 +110,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
       }
       return;
     case 'partition-placement':
-      draft.table = { ...draft.table, partitioning: partitionPlaced(context, draft.table, action) };
+      draft.table = { ...draft.table, partitioning: partitionWithPolicy(context, draft.table, action) };
       return;
     case 'set-tiflash-replica':
       checkReplicaCount(action.count);
@@ -167,19 +167,19 @@ function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterT
       draft.replace({ ...draft.original(action.from.name), name: action.to.name });
       return undefined;
     case 'set-default': {
-      const column = namedNow(draft, action.column.name);
+      const column = columnByCurrentName(draft, action.column.name);
       if (column.generated !== undefined) throw sqlErrors.wrongUsage('DEFAULT', 'generated column');
-      if (action.value.kind === 'null' && !action.parenthesised && takesNoConstant(column.type))
+      if (action.value.kind === 'null' && !action.parenthesised && forbidsLiteralDefault(column.type))
         throw sqlErrors.blobCantHaveDefault(column.name);
       const value = defaultValue(context, column.name, column.type, action.value, action.parenthesised);
       draft.replace({ ...column, default: value });
       return undefined;
     }
     case 'drop-default':
-      draft.replace({ ...namedNow(draft, action.column.name), default: { kind: 'none', dropped: true } });
+      draft.replace({ ...columnByCurrentName(draft, action.column.name), default: { kind: 'none', dropped: true } });
       return undefined;
     case 'set-column-visibility':
-      draft.replace({ ...namedNow(draft, action.column.name), invisible: !action.visible });
+      draft.replace({ ...columnByCurrentName(draft, action.column.name), invisible: !action.visible });
       return undefined;
     default:
       return undefined;
@@ -187,7 +187,7 @@ function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterT
 }
 
 /** Looks up a column. One that the same statement renames is not found. */
-function namedNow(draft: TableDraft, name: string): ColumnInfo {
+function columnByCurrentName(draft: TableDraft, name: string): ColumnInfo {
   const column = draft.original(name);
   if (column.name.toLowerCase() !== name.toLowerCase()) throw sqlErrors.badField(name, draft.table.name);
   return column;

@@ -72,7 +72,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const current = currentTable(context, database, name);
   const resumed = resumedJob(context, current);
   const { withoutWriters = (change) => change() } = context;
-  if (node.actions.some(isOfPartitions)) {
+  if (node.actions.some(affectsPartitions)) {
     await withoutWriters(() => changePartitions(context, database, name, node.actions));
     return 0;
   }
@@ -148,7 +148,7 @@ async function checkAltered(
 /** Updates the form in which the statement is written to the binlog. */
 type LogChange = (rows?: AlteredTable['rows']) => void;
 
-function isOfPartitions(action: ddl.AlterTableAction): boolean {
+function affectsPartitions(action: ddl.AlterTableAction): boolean {
   return isPartitionAction(action) || action.kind === 'exchange-partition';
 }
 

@@ -79,7 +79,7 @@ export function buildColumn(
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
   if (generated !== undefined) checkGeneratedOptions(definition);
   const onUpdate = optionOf(definition, 'on-update-now');
-  if (onUpdate !== undefined && (!isTimed(type) || onUpdate.fractionDigits !== type.scale)) {
+  if (onUpdate !== undefined && (!isDatetimeOrTimestamp(type) || onUpdate.fractionDigits !== type.scale)) {
     throw sqlErrors.invalidOnUpdate(name);
   }
   const comment = commentOf(context, definition);
@@ -163,7 +163,7 @@ function checkGeneratedOptions(definition: ddl.ColumnDefinition): void {
   }
 }
 
-function isTimed({ name }: FieldType): boolean {
+function isDatetimeOrTimestamp({ name }: FieldType): boolean {
   return name === 'datetime' || name === 'timestamp';
 }
 
@@ -207,7 +207,7 @@ export function defaultValue(
     if (!type.nullable) throw sqlErrors.invalidDefault(name);
     return { kind: 'value', value: null };
   }
-  if (takesNoConstant(type)) {
+  if (forbidsLiteralDefault(type)) {
     const error = sqlErrors.blobCantHaveDefault(name);
     const isEmpty = value.kind === 'string' && value.value === '';
     if (!isEmpty || context.statement.evaluation.sqlMode.strict) throw error;
@@ -243,7 +243,7 @@ export function defaultValue(
 }
 
 /** Returns true for TEXT, BLOB and JSON, which accept only expression defaults. */
-export function takesNoConstant({ name }: FieldType): boolean {
+export function forbidsLiteralDefault({ name }: FieldType): boolean {
   return name === 'json' || name.endsWith('text') || name.endsWith('blob');
 }
 
@@ -265,7 +265,7 @@ function refuseNumber(name: string, { elements = [] }: FieldType, value: Datum):
 }
 
 function nowDefault(name: string, type: FieldType, value: ast.FunctionCall): ColumnDefault {
-  if (!isTimed(type)) throw sqlErrors.invalidDefault(name);
+  if (!isDatetimeOrTimestamp(type)) throw sqlErrors.invalidDefault(name);
   const [digits] = value.args;
   const given = digits?.kind === 'integer' ? Number(digits.value) : 0;
   if (given !== type.scale) throw sqlErrors.invalidDefault(name);

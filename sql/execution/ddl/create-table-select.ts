@@ -14,7 +14,7 @@ import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
 import { storedType, withSource } from './query-column.ts';
-import { createFilledTable, createTable, dropTables, type FilledWith } from './table-statements.ts';
+import { createFilledTable, createTable, dropTables, type FillResult } from './table-statements.ts';
 
 /** Fills the new table: `INSERT [IGNORE | REPLACE] INTO table (columns) query`, in its own transaction. */
 export type RowCopier = (
@@ -55,7 +55,7 @@ export async function createTableAsSelect(
     const tell = (written: readonly WrittenRow[]): void => {
       rows = written;
     };
-    const fill = async (info: TableInfo): Promise<FilledWith<number>> => {
+    const fill = async (info: TableInfo): Promise<FillResult<number>> => {
       // The rows of a partitioned table are read back from storage instead.
       const onWritten = logsRows && info.partitioning === undefined ? tell : undefined;
       const answer = await copy({ database, info, isHidden: true, tell: onWritten }, names, select);
@@ -68,7 +68,7 @@ export async function createTableAsSelect(
   try {
     return await copy({ database, info: table }, names, select);
   } catch (error) {
-    await dropAgain(context, node, quoteQualified(database, table.name));
+    await dropCreatedTable(context, node, quoteQualified(database, table.name));
     throw error;
   }
 }
@@ -82,7 +82,7 @@ export async function createLoadedTable(
   if (!(await comesWithRows(context, node)))
     throw sqlErrors.notSupportedYet('create_table with foreign keys, partitions or a binlog in an old event format');
   const { database } = qualify(context, node.table);
-  const fill = async (table: TableInfo): Promise<FilledWith<void>> => ({
+  const fill = async (table: TableInfo): Promise<FillResult<void>> => ({
     answer: await loadRows(database, table),
     rows: [],
   });
@@ -102,7 +102,7 @@ async function comesWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable
 }
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
-async function dropAgain(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
+async function dropCreatedTable(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
   const job = context.job?.leadingTo({ type: 'drop table', query: `DROP TABLE ${name}` });
   const tables = [table];
   await dropTables(

@@ -20,13 +20,17 @@ import { refreshViews } from './view-columns.ts';
 import { createView } from './view-statements.ts';
 
 /** Actions that copy no rows in MySQL either. */
-const COUNTLESS: ReadonlySet<string> = new Set(['rename-table', 'truncate-partition', 'exchange-partition']);
+const KINDS_WITHOUT_ROW_COUNT: ReadonlySet<string> = new Set([
+  'rename-table',
+  'truncate-partition',
+  'exchange-partition',
+]);
 
 /** Returns whether the statement's result reports the number of copied rows. A plain rename does not. */
 function countsRows(statement: SchemaChange): boolean {
   switch (statement.kind) {
     case 'alter-table':
-      return statement.actions.some(({ kind }) => !COUNTLESS.has(kind));
+      return statement.actions.some(({ kind }) => !KINDS_WITHOUT_ROW_COUNT.has(kind));
     case 'create-table':
       return statement.as !== undefined;
     default:

@@ -22,7 +22,7 @@ import { findIndex } from './reference-check.ts';
 import { scanRows } from './scan-rows.ts';
 
 /** The size limit of the cache of parent keys that were found. */
-const MAX_KNOWN = 10_000;
+const MAX_CACHED_PARENT_KEYS = 10_000;
 
 /**
  * Validates the constraints that `before` did not have, and returns the number of rows read. Throws 3819 for a row that
@@ -70,7 +70,7 @@ function referenceTest(context: DdlContext, database: string, table: TableInfo, 
   const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
   const own = namedOffsets(table, key.columns);
-  const known = new LruCache<Key, true>(MAX_KNOWN);
+  const known = new LruCache<Key, true>(MAX_CACHED_PARENT_KEYS);
   return async (row, reader) => {
     const wanted = own.map((offset) => row[offset] ?? null);
     if (wanted.includes(null)) return;

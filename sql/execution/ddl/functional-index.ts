@@ -22,7 +22,7 @@ export const FUNCTIONAL_INDEX = 'functional_index';
 const MAX_CHARACTERS = 512;
 
 const ARRAY: FieldType = { ...fieldTypes.json(), nullable: true };
-const AS_IN_JSON = defined(findCollation('utf8mb4_0900_bin'), 'collation utf8mb4_0900_bin is missing');
+const JSON_COLLATION = defined(findCollation('utf8mb4_0900_bin'), 'collation utf8mb4_0900_bin is missing');
 const ELEMENT_TYPES: ReadonlySet<string> = new Set('signed unsigned decimal date datetime time char binary'.split(' '));
 
 export interface ExpressionPlace {
@@ -48,7 +48,7 @@ export function expressionColumn(
   const type = expressionType(context, expression, named);
   return {
     ...plainColumn(offset, freeName(`_V$_${index}_${position}`, columns), isArray ? ARRAY : type),
-    ...(isArray && { elementType: type.class === 'string' ? { ...type, collation: AS_IN_JSON } : type }),
+    ...(isArray && { elementType: type.class === 'string' ? { ...type, collation: JSON_COLLATION } : type }),
     id: id as ColumnId,
     generated: { text: expressionText(expression, named), stored: false },
     invisible: true,

@@ -319,7 +319,7 @@ class EntryWriter {
     const even = this.codec.encodeEvenly(batch);
     if (even !== undefined) {
       await this.#write();
-      return this.#send(this.#ingestEven(even));
+      return this.#send(this.#ingestFixedWidth(even));
     }
     for (let row = this.#fill(batch, 0); row < batch.length; row = this.#fill(batch, row)) await this.#write();
   }
@@ -372,7 +372,7 @@ class EntryWriter {
     await this.#load.evaluation.yieldIfDue?.();
   }
 
-  async #ingestEven(pairs: FixedWidthPairs): Promise<void> {
+  async #ingestFixedWidth(pairs: FixedWidthPairs): Promise<void> {
     const rejected = await this.#bulk.write(pairs, false);
     if (rejected.length > 0) await this.#writeRejected(pairs.toPairs(), rejected);
     this.#rows += pairs.count;

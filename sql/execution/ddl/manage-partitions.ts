@@ -41,7 +41,7 @@ export function isPartitionAction(action: Action): action is PartitionAction {
   return KINDS.some((kind) => kind === action.kind);
 }
 
-interface Managed {
+interface PartitionChangeResult {
   readonly partitioning: PartitioningInfo;
   /** The old partitions whose rows must be redistributed. They are not part of the new partitioning. */
   readonly moved: readonly PartitionInfo[];
@@ -57,7 +57,7 @@ export async function managePartitions(
   const { partitioning } = table;
   if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
   // A dry run with placeholder ids reports errors before anything is written.
-  const planned = manage(context, table, partitioning, action, () => 0);
+  const planned = applyPartitionAction(context, table, partitioning, action, () => 0);
   if (planned === undefined) return;
   const { storage } = context.catalog;
   const copyIds: number[] = [];
@@ -70,7 +70,7 @@ export async function managePartitions(
   };
   if (!isCopying) {
     await changeSchema(context, (schema) => {
-      const made = manage(context, table, partitioning, action, () => schema.allocateId());
+      const made = applyPartitionAction(context, table, partitioning, action, () => schema.allocateId());
       if (made !== undefined) replace(schema, made.partitioning);
     });
     // The number of removed rows is unknown, so the row count is invalidated.
@@ -79,7 +79,7 @@ export async function managePartitions(
   }
   const made = await changeSchema(context, (schema) => {
     const nextId = (): number => beginCopy(schema, table.id, copyIds);
-    return manage(context, table, partitioning, action, nextId) as Managed;
+    return applyPartitionAction(context, table, partitioning, action, nextId) as PartitionChangeResult;
   });
   let mayBeSwapped = false;
   try {
@@ -103,20 +103,20 @@ function leafIds(partition: PartitionInfo): readonly TableId[] {
 }
 
 /** Computes the new partitioning, or returns undefined if nothing changes. */
-function manage(
+function applyPartitionAction(
   context: DdlContext,
   table: TableInfo,
   before: PartitioningInfo,
   action: PartitionAction,
   nextId: () => number,
-): Managed | undefined {
+): PartitionChangeResult | undefined {
   const { partitions } = before;
   const isListed = before.method === 'range' || before.method === 'list';
   const checked = (
     next: readonly PartitionInfo[],
     moved: readonly PartitionInfo[],
     listing = before.listing,
-  ): Managed => {
+  ): PartitionChangeResult => {
     const partitioning = { ...before, partitions: next, listing };
     checkPartitioning(table, partitioning);
     return { partitioning, moved };
@@ -221,8 +221,8 @@ function reorganized(
   before: PartitioningInfo,
   { partitions: names, into }: ActionOf<'reorganize-partition'>,
   define: (definitions: readonly ddl.PartitionDefinition[]) => readonly PartitionInfo[],
-  checked: (next: readonly PartitionInfo[], moved: readonly PartitionInfo[]) => Managed,
-): Managed | undefined {
+  checked: (next: readonly PartitionInfo[], moved: readonly PartitionInfo[]) => PartitionChangeResult,
+): PartitionChangeResult | undefined {
   const { partitions, method } = before;
   const isListed = method === 'range' || method === 'list';
   if (names.length === 0) {

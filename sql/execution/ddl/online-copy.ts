@@ -23,7 +23,7 @@ import { TableCopier } from './table-copier.ts';
 import { forgetAllocators } from './table-statements.ts';
 
 /** Catch-up ends, and writers are blocked for the swap, when a round finds at most this many change log entries. */
-const FEW_NOTES = 64;
+const CATCH_UP_THRESHOLD = 64;
 const MAX_ROUNDS = 50;
 
 /** Allocates the key ranges for a new copy. */
@@ -63,7 +63,7 @@ export function copyChange(
       });
       copier = filling;
       await filling.copy((reached, rowCount) => report({ rowCount, work: { ...work, position: reached } }));
-      for (let round = 0; round < MAX_ROUNDS && (await filling.catchUp()) > FEW_NOTES; ) round++;
+      for (let round = 0; round < MAX_ROUNDS && (await filling.catchUp()) > CATCH_UP_THRESHOLD; ) round++;
       return filling.rows;
     },
     publish: async (change) => {

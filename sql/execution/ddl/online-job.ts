@@ -70,7 +70,7 @@ export class OnlineJob {
     let rows = job.job?.rowCount ?? 0;
     job.reach({ state: 'running', work: job.job?.work ?? work });
     // The previous owner may have crashed after a step but before older writers had finished.
-    if (position.state !== 'none') await this.#untilWritersFollow();
+    if (position.state !== 'none') await this.#waitForSchemaSync();
     try {
       for (;;) {
         const step = nextStep(position);
@@ -78,7 +78,7 @@ export class OnlineJob {
           await this.#enter(step.state);
           position = { ...position, state: step.state };
         } else if (step.kind === 'fill') {
-          rows = await this.#fill(job.job?.work ?? work, rows);
+          rows = await this.#backfill(job.job?.work ?? work, rows);
           position = { ...position, isFilled: true };
         } else if (step.kind === 'publish') {
           await this.#change.publish((edit) => {
@@ -89,16 +89,16 @@ export class OnlineJob {
         } else throw new Error(`online DDL job has no next step in state ${position.state}`);
       }
     } catch (error) {
-      if (!(error instanceof JobLost) && !this.#catalog.isClosing) await this.#takeBack(error);
+      if (!(error instanceof JobLost) && !this.#catalog.isClosing) await this.#rollBack(error);
       throw error;
     }
   }
 
-  async #takeBack(cause: unknown): Promise<void> {
+  async #rollBack(cause: unknown): Promise<void> {
     const { job } = this.#context;
     if (job.job === undefined) return;
     try {
-      await takeBack(this.#catalog, job, cause);
+      await rollBackJob(this.#catalog, job, cause);
     } catch (error) {
       reportIfBug(error);
       // Another gateway may resume the abandoned job and complete it, so the client must not be told that it failed.
@@ -124,10 +124,10 @@ export class OnlineJob {
       const info = schema.databases().get(this.#database)?.info;
       if (info !== undefined) schema.putTable(info, { ...this.#change.during(state), job: job.idFor(schema) });
     }, job);
-    await this.#untilWritersFollow();
+    await this.#waitForSchemaSync();
   }
 
-  #untilWritersFollow(): Promise<void> {
+  #waitForSchemaSync(): Promise<void> {
     const { statement, job } = this.#context;
     const startMs = this.#nowMs();
     this.#reportedMs = startMs;
@@ -141,7 +141,7 @@ export class OnlineJob {
     });
   }
 
-  async #fill(work: JobWork, reported: number): Promise<number> {
+  async #backfill(work: JobWork, reported: number): Promise<number> {
     const { job } = this.#context;
     // Without a saved position, the backfill restarts from the beginning.
     const before = work.position === undefined ? 0 : reported;
@@ -181,7 +181,7 @@ export function errorOf(cause: unknown): { readonly errno: number; readonly mess
 }
 
 /** Rolls back a job, whichever gateway started it. Its data is deleted later. */
-export async function takeBack(catalog: Catalog, note: JobRecorder, cause: unknown): Promise<void> {
+export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: unknown): Promise<void> {
   const { job } = note;
   if (job === undefined) return;
   note.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(cause) });

@@ -29,7 +29,7 @@ import { MAXVALUE, valueText } from '../../schema/partition/partition-value.ts';
 import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';
-import { optionsPlaced } from './placement-options.ts';
+import { optionsWithPolicy } from './placement-options.ts';
 
 export const MAX_PARTITIONS = 8192;
 
@@ -149,7 +149,7 @@ export class PartitionBuilder {
 
   #part(name: string, options: readonly ddl.TableOption[] = []): PartitionPart {
     const { comment, options: others } = partitionOptions(name, options);
-    const placed = optionsPlaced(this.#context, others, options);
+    const placed = optionsWithPolicy(this.#context, others, options);
     return { id: this.#nextId() as TableId, name, comment, options: placed };
   }
 

@@ -4,7 +4,7 @@ import { type PartitionPart, sqlErrors } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 
 const MAX_COMMENT = 1024;
-const KEPT: ReadonlySet<string> = new Set(['max_rows', 'min_rows', 'nodegroup']);
+const STORED_OPTIONS: ReadonlySet<string> = new Set(['max_rows', 'min_rows', 'nodegroup']);
 
 export function partitionOptions(
   name: string,
@@ -15,7 +15,7 @@ export function partitionOptions(
   for (const option of options) {
     if (option.kind === 'comment') comment = option.text;
     else if (option.kind === 'engine' && option.name.toLowerCase() !== 'innodb') throw sqlErrors.noNativePartitioning();
-    else if (option.kind === 'other' && KEPT.has(option.name) && option.value !== undefined) {
+    else if (option.kind === 'other' && STORED_OPTIONS.has(option.name) && option.value !== undefined) {
       others[option.name] = String(option.value);
     }
   }

@@ -6,8 +6,8 @@ import { expressionText } from '../../planning/binder/expression-text.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import {
   bindPartitionExpression,
-  type Moment,
   TEMPORAL_ARGUMENTS,
+  type TemporalKind,
 } from '../../schema/partition/partition-expression.ts';
 import { findNamed } from './ddl-context.ts';
 import { engineOf } from './table-options.ts';
@@ -15,7 +15,7 @@ import { engineOf } from './table-options.ts';
 const MAX_COLUMNS = 16;
 
 /** The argument types for each EXTRACT unit. WEEK is missing because it depends on a system variable. */
-const UNITS: Readonly<Record<string, readonly Moment[]>> = {
+const UNITS: Readonly<Record<string, readonly TemporalKind[]>> = {
   year: ['date', 'datetime'],
   year_month: ['date', 'datetime'],
   quarter: ['date', 'datetime'],

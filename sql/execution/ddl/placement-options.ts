@@ -52,7 +52,7 @@ function lastReference(options: readonly ddl.TableOption[]): ddl.PolicyReference
 }
 
 /** Returns `options` with the policy that `given` names, if any. */
-export function optionsPlaced(
+export function optionsWithPolicy(
   context: DdlContext,
   options: TableInfo['options'],
   given: readonly ddl.TableOption[],
@@ -63,7 +63,7 @@ export function optionsPlaced(
 }
 
 /** A new table inherits the policy of its database unless it names one. Throws 8006 if a temporary table names one. */
-export function newOptionsPlaced(
+export function newOptionsWithPolicy(
   context: DdlContext,
   options: TableInfo['options'],
   given: readonly ddl.TableOption[],
@@ -73,14 +73,14 @@ export function newOptionsPlaced(
   const reference = lastReference(given);
   if (!isTemporary) {
     const inherited = isIgnored(context) ? undefined : database.placement?.name;
-    return optionsPlaced(context, withPolicy(options, inherited), given);
+    return optionsWithPolicy(context, withPolicy(options, inherited), given);
   }
   if (reference?.name !== undefined && !reference.isInComment) throw sqlErrors.optionOnTemporaryTable('PLACEMENT');
   return options;
 }
 
 /** Throws 1735. */
-export function partitionPlaced(
+export function partitionWithPolicy(
   context: DdlContext,
   { name: table, partitioning }: Pick<TableInfo, 'name' | 'partitioning'>,
   { partition: { name }, policy }: Extract<ddl.AlterTableAction, { readonly kind: 'partition-placement' }>,

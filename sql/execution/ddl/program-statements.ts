@@ -38,13 +38,17 @@ function find(schema: SchemaEdit, database: string, kind: ProgramKind, name: str
   return schema.programs(database).find((program) => programKey(program.kind, program.name) === key);
 }
 
-function missing(kind: ProgramKind, database: string, name: string): ReturnType<typeof sqlErrors.trgDoesNotExist> {
+function notFoundError(
+  kind: ProgramKind,
+  database: string,
+  name: string,
+): ReturnType<typeof sqlErrors.trgDoesNotExist> {
   if (kind === 'trigger') return sqlErrors.trgDoesNotExist();
   if (kind === 'event') return sqlErrors.eventDoesNotExist(name);
   return sqlErrors.spDoesNotExist(kind.toUpperCase(), `${database}.${name}`);
 }
 
-function existing(kind: ProgramKind, name: string): ReturnType<typeof sqlErrors.trgDoesNotExist> {
+function alreadyExistsError(kind: ProgramKind, name: string): ReturnType<typeof sqlErrors.trgDoesNotExist> {
   if (kind === 'trigger') return sqlErrors.trgAlreadyExists();
   if (kind === 'event') return sqlErrors.eventAlreadyExists(name);
   return sqlErrors.spAlreadyExists(kind.toUpperCase(), name);
@@ -105,7 +109,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     const { info: current } = databaseFor(schema, context, database);
     const twin = find(schema, database, kind, name);
     if (twin !== undefined) {
-      const error = existing(kind, name);
+      const error = alreadyExistsError(kind, name);
       if (!node.ifNotExists) throw error;
       if (twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
       warnOf(statement, error, 'Note');
@@ -228,7 +232,7 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
   await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);
     const program = find(schema, database, kind, name);
-    if (program === undefined) throw missing(kind, database, name);
+    if (program === undefined) throw notFoundError(kind, database, name);
     if ('kind' in changes) {
       alterEvent(context, schema, info, program, node, changes);
       return;
@@ -293,7 +297,7 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
       if (schema.snapshot.program(kind, database, name) !== undefined) databaseFor(schema, context, database);
-      failUnless(node.ifExists, context, missing(kind, database, name));
+      failUnless(node.ifExists, context, notFoundError(kind, database, name));
       return;
     }
     if (kind === 'trigger') checkTriggerRight(context, schema, program);

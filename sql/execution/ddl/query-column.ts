@@ -11,7 +11,7 @@ import {
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { tableOfOrigin } from '../../planning/binder/result-columns.ts';
-import { takesNoConstant } from './column-definition.ts';
+import { forbidsLiteralDefault } from './column-definition.ts';
 
 /**
  * Copies the default, comment and ON UPDATE of the source column. A NOT NULL expression gets its type's implicit
@@ -42,6 +42,6 @@ export function storedType({ origin, column, isExtreme = false }: OutputColumn):
 }
 
 function zeroDefault(type: FieldType): ColumnInfo['default'] {
-  const hasNone = type.nullable || type.class === 'datetime' || takesNoConstant(type);
+  const hasNone = type.nullable || type.class === 'datetime' || forbidsLiteralDefault(type);
   return hasNone ? { kind: 'none' } : { kind: 'value', value: implicitDefault(type) };
 }

@@ -42,7 +42,7 @@ export function checkReferences(
     }
     const whole = withReferencedColumns(key, parent);
     checkOwnColumns(table, whole);
-    if (parent !== undefined) checkPair(table, whole, parent);
+    if (parent !== undefined) checkKeyAgainstParent(table, whole, parent);
     return whole;
   });
   return { ...table, foreignKeys };
@@ -71,7 +71,11 @@ export function checkConstraintNames(
   });
 }
 
-const CHANGING: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);
+const CHILD_MODIFYING_ACTIONS: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set([
+  'CASCADE',
+  'SET NULL',
+  'SET DEFAULT',
+]);
 
 /** Verifies that the child columns can accept what the referential actions write. */
 function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
@@ -81,7 +85,8 @@ function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
     if (column === undefined) throw sqlErrors.keyColumnDoesNotExist(name);
     if (column.generated !== undefined) {
       if (!column.generated.stored) throw sqlErrors.fkCannotUseVirtualColumn(constraint, column.name);
-      if (CHANGING.has(onUpdate)) throw sqlErrors.wrongFkOptionForGeneratedColumn(`ON UPDATE ${onUpdate}`);
+      if (CHILD_MODIFYING_ACTIONS.has(onUpdate))
+        throw sqlErrors.wrongFkOptionForGeneratedColumn(`ON UPDATE ${onUpdate}`);
       if (onDelete === 'SET NULL' || onDelete === 'SET DEFAULT') {
         throw sqlErrors.wrongFkOptionForGeneratedColumn(`ON DELETE ${onDelete}`);
       }
@@ -89,7 +94,7 @@ function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
     if (!column.type.nullable && (onDelete === 'SET NULL' || onUpdate === 'SET NULL')) {
       throw sqlErrors.fkColumnNotNull(column.name, constraint);
     }
-    if (CHANGING.has(onUpdate) || onDelete === 'SET NULL' || onDelete === 'SET DEFAULT') {
+    if (CHILD_MODIFYING_ACTIONS.has(onUpdate) || onDelete === 'SET NULL' || onDelete === 'SET DEFAULT') {
       checkMayChange(table, column, constraint);
     }
   }
@@ -105,7 +110,7 @@ function checkMayChange(table: TableInfo, { name }: ColumnInfo, constraint: stri
   }
 }
 
-function checkPair(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): void {
+function checkKeyAgainstParent(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): void {
   if (parent.partitioning !== undefined || child.partitioning !== undefined) throw sqlErrors.foreignKeyOnPartitioned();
   if (ttlOf(parent) !== undefined) throw sqlErrors.ttlOnReferencedTable();
   const offsets = key.referencedColumns.map((name, i) => {
@@ -193,7 +198,7 @@ export function updateReferencing(schema: SchemaEdit, database: string, before: 
       if (served !== undefined && findIndex(after, namedOffsets(after, followed.referencedColumns)) === undefined) {
         throw sqlErrors.dropIndexFk(served.name);
       }
-      checkPair(current, followed, after);
+      checkKeyAgainstParent(current, followed, after);
       return followed;
     });
     const isSame = foreignKeys.every((key, i) => key === current.foreignKeys[i]);
@@ -214,11 +219,12 @@ function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, 
 }
 
 /** Verifies that a new table is compatible with existing foreign keys that already reference its name. */
-export function checkWaitingReferences(schema: SchemaEdit, database: string, table: TableInfo): void {
+export function checkDanglingReferences(schema: SchemaEdit, database: string, table: TableInfo): void {
   for (const { tables } of schema.databases().values()) {
     for (const child of tables.values()) {
       for (const key of child.foreignKeys) {
-        if (key.referencedDatabase === database && key.referencedTable === table.name) checkPair(child, key, table);
+        if (key.referencedDatabase === database && key.referencedTable === table.name)
+          checkKeyAgainstParent(child, key, table);
       }
     }
   }

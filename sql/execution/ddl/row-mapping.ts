@@ -84,7 +84,7 @@ export function rowMapping(
         const isMissing = value === null && !column.type.nullable;
         if (isMissing && (isCopy || !evaluation.sqlMode.strict) && column.type.name === 'timestamp')
           values[i] = (rules.missing[i] as RowValue)(values, evaluation, number);
-        else if (isMissing) values[i] = insteadOfNull(column, evaluation, number, isCopy);
+        else if (isMissing) values[i] = nullReplacement(column, evaluation, number, isCopy);
         else values[i] = source.assign === undefined ? value : source.assign(evaluation, value, number);
       }
     });
@@ -110,7 +110,7 @@ function firstOccurrence(value: Datum): Datum {
  * Returns whether the value is converted through its string form. In an INSERT, by contrast, a number selects an ENUM
  * or SET member, a DOUBLE is rounded to fit, and JSON needs a CAST.
  */
-function goesByText(from: FieldType, to: FieldType): boolean {
+function convertsViaString(from: FieldType, to: FieldType): boolean {
   switch (to.class) {
     case 'json':
       return !['json', 'string', 'bytes'].includes(from.class);
@@ -170,7 +170,7 @@ function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
       assign(evaluation, value instanceof Decimal && value.round(0).sign === 0 ? ZERO : value, number);
   }
   if (isShortenedString(from, column.type)) return reportingTruncation(columnAssigner(from, column), column);
-  return goesByText(from, to) ? assignerByText(from, column) : columnAssigner(from, column);
+  return convertsViaString(from, to) ? assignerByText(from, column) : columnAssigner(from, column);
 }
 
 function assignerByText(from: FieldType, column: ColumnInfo): ColumnAssigner {
@@ -183,7 +183,7 @@ function assignerByText(from: FieldType, column: ColumnInfo): ColumnAssigner {
  * Returns the replacement for NULL in a column that becomes NOT NULL. In strict mode it throws 1265 if MySQL would copy
  * the table, and 1138 otherwise.
  */
-function insteadOfNull(
+function nullReplacement(
   { name, type }: ColumnInfo,
   evaluation: EvaluationContext,
   number: number,

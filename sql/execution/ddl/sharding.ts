@@ -17,11 +17,11 @@ const MAX_SHARD_BITS = 15;
 const MIN_RANGE_BITS = 32;
 const MAX_RANGE_BITS = 64;
 const MIN_COUNTER_BITS = 27;
-const OLD_GATEWAYS = 'not all gateways support it yet';
+const OLD_GATEWAYS_MESSAGE = 'not all gateways support it yet';
 
 /** Applies the clauses of CREATE TABLE. The columns of `table` have AUTO_RANDOM as they declare it. */
 export function withSharding(context: DdlContext, table: TableInfo, options: readonly ddl.TableOption[]): TableInfo {
-  const checked = withCheckedColumns(context, table, (column) => refusalOf(context, table, column));
+  const checked = withCheckedColumns(context, table, (column) => autoRandomProblem(context, table, column));
   const layout = randomLayout(checked);
   if (layout === undefined) {
     requestedBase(context, layout, options);
@@ -49,7 +49,7 @@ export async function withAlteredSharding(
   const next = randomLayout(after) === undefined ? 0n : await ids.peek(key);
   const checked = withCheckedColumns(context, after, (column) => {
     const old = before.columns.find(({ id }) => id === column.id);
-    const refusal = refusalOf(context, after, column, old) ?? refusalOfChange(old, column, next);
+    const refusal = autoRandomProblem(context, after, column, old) ?? autoRandomChangeProblem(old, column, next);
     if (refusal !== undefined && old?.autoRandom !== undefined) throw sqlErrors.invalidAutoRandom(refusal);
     return refusal;
   });
@@ -85,7 +85,12 @@ function withCheckedColumns(
 }
 
 /** Returns why the column cannot have AUTO_RANDOM, or undefined if it can. */
-function refusalOf(context: DdlContext, table: TableInfo, column: ColumnInfo, old?: ColumnInfo): string | undefined {
+function autoRandomProblem(
+  context: DdlContext,
+  table: TableInfo,
+  column: ColumnInfo,
+  old?: ColumnInfo,
+): string | undefined {
   const { name, type, autoRandom: { shardBits = 0, rangeBits = 0 } = {} } = column;
   if (type.name !== 'bigint') return `column '${name}' is not a BIGINT`;
   if (table.indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset !== column.offset)
@@ -99,7 +104,7 @@ function refusalOf(context: DdlContext, table: TableInfo, column: ColumnInfo, ol
     return `the range bits must be between ${MIN_RANGE_BITS} and ${MAX_RANGE_BITS}`;
   if ((columnLayout(column)?.counterBits ?? 0) < MIN_COUNTER_BITS)
     return `the shard bits and range bits leave fewer than ${MIN_COUNTER_BITS} bits for the counter`;
-  return context.knowsShardedIds === true || old?.autoRandom !== undefined ? undefined : OLD_GATEWAYS;
+  return context.knowsShardedIds === true || old?.autoRandom !== undefined ? undefined : OLD_GATEWAYS_MESSAGE;
 }
 
 /** These expressions are evaluated before a row gets its id. */
@@ -113,7 +118,7 @@ function isUsedByExpression({ columns, checks }: TableInfo, { name }: ColumnInfo
 }
 
 /** Returns why the new layout could generate an id that exists, or undefined. `next` is the counter's next value. */
-function refusalOfChange(old: ColumnInfo | undefined, column: ColumnInfo, next: bigint): string | undefined {
+function autoRandomChangeProblem(old: ColumnInfo | undefined, column: ColumnInfo, next: bigint): string | undefined {
   const [from, to] = [old && columnLayout(old), columnLayout(column) as ShardLayout];
   if (from === undefined && old?.autoIncrement !== true) return 'only an AUTO_INCREMENT column can be converted';
   if (from !== undefined) {
@@ -154,7 +159,7 @@ function withShardOptions(context: DdlContext, table: TableInfo, options: readon
   const canShard = hasRowIds && (context.knowsShardedIds === true || oldBits !== undefined);
   const rowIdBits = canShard ? Math.min(Number(givenBits ?? oldBits ?? 0), MAX_SHARD_BITS) : 0;
   if (!canShard && Number(givenBits) > 0)
-    ignore('SHARD_ROW_ID_BITS', hasRowIds ? OLD_GATEWAYS : 'a table with a primary key has no row ids');
+    ignore('SHARD_ROW_ID_BITS', hasRowIds ? OLD_GATEWAYS_MESSAGE : 'a table with a primary key has no row ids');
   const shardBits = randomLayout(table)?.shardBits ?? rowIdBits;
   const splitBits = Math.min(Number(givenSplit ?? oldSplit ?? 0), shardBits);
   if (shardBits === 0 && Number(givenSplit) > 0)

@@ -37,7 +37,7 @@ export function placementText(policy: string | undefined): string {
 }
 
 /** Like `showCreateDatabase`, but includes the placement policy. */
-export function showPlacedDatabase(
+export function showDatabaseWithPolicy(
   info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation' | 'placement'>,
   ifNotExists: boolean,
 ): string {
@@ -64,7 +64,7 @@ export function ttlText(table: TableInfo): string {
 }
 
 /** Like `showCreateTable`, but includes AUTO_ID_CACHE, the TTL and the placement policies of the table and its partitions. */
-export function showPlacedTable(database: string, table: TableInfo, nextId: bigint): string {
+export function showTableWithPolicy(database: string, table: TableInfo, nextId: bigint): string {
   return createText(database, table, nextId, placementText, idCacheText(table) + ttlText(table));
 }
 

@@ -53,20 +53,20 @@ function valuesText({ method, expression }: PartitionRule, values: readonly stri
     : ` VALUES LESS THAN (${values.join(',')})`;
 }
 
-const SHOWN = ['max_rows', 'min_rows', 'nodegroup'];
+const SHOWN_OPTIONS = ['max_rows', 'min_rows', 'nodegroup'];
 
 function optionsText({ options, comment }: PartitionPart): string {
-  const given = SHOWN.flatMap((name) =>
+  const given = SHOWN_OPTIONS.flatMap((name) =>
     options[name] === undefined ? [] : [`${name.toUpperCase()} = ${options[name]}`],
   );
   if (comment !== '') given.push(`COMMENT = '${escapeQuotes(comment)}'`);
   return [...given, 'ENGINE = InnoDB'].map((option) => ` ${option}`).join('');
 }
 
-const PLAIN = /^[\w$]*[a-z_$][\w$]*$/i;
+const UNQUOTED_NAME = /^[\w$]*[a-z_$][\w$]*$/i;
 const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);
 
 /** Quotes the name only if necessary. */
 function partitionName(name: string): string {
-  return PLAIN.test(name) && !KEYWORDS.has(name.toUpperCase()) ? name : quoteIdentifier(name);
+  return UNQUOTED_NAME.test(name) && !KEYWORDS.has(name.toUpperCase()) ? name : quoteIdentifier(name);
 }

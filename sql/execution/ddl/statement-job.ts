@@ -32,7 +32,7 @@ const VARIABLES = [
 /** A pseudo-variable that is set if the statement reads temporary tables. */
 export const OWN_TABLES = 'own_tables';
 
-const MICROS = 1000;
+const MICROS_PER_MS = 1000;
 
 /** Returns the session settings to store in the job record. */
 export function settingsOf(
@@ -45,7 +45,7 @@ export function settingsOf(
     const value = variable(name);
     settings[name] = value === null || typeof value === 'number' ? value : String(value);
   }
-  settings['timestamp'] = micros / (MICROS * MICROS);
+  settings['timestamp'] = micros / (MICROS_PER_MS * MICROS_PER_MS);
   return settings;
 }
 
@@ -62,7 +62,7 @@ export function jobRecorderOf(
     ...(client === undefined ? {} : { [CLIENT_COLLATION]: client }),
     ...(usesOwnTables && context.changeNotes?.session?.tellsWrites === true ? { [OWN_TABLES]: 1 } : {}),
   };
-  const createMs = Math.floor(micros / MICROS);
+  const createMs = Math.floor(micros / MICROS_PER_MS);
   const { sqlMode } = context.evaluation;
   const written = statementSource(source, statement, sqlMode);
   // The binlog rewrites the header of CREATE VIEW, which would break versioned comments.

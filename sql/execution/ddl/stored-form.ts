@@ -8,7 +8,7 @@ import { hasExpressionDefault } from '../dml/assigned-value.ts';
 export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
   if (old.class !== next.class || old.collation !== next.collation) return false;
   if (old.name === 'varchar' && next.name === 'char') return false;
-  if (next.geometry !== undefined && !isKept(old.geometry, next.geometry)) return false;
+  if (next.geometry !== undefined && !isGeometryCompatible(old.geometry, next.geometry)) return false;
   if (old.name === next.name && old.length === next.length && old.scale === next.scale) {
     return old.unsigned === next.unsigned && old.elements.every((element, i) => next.elements[i] === element);
   }
@@ -28,7 +28,7 @@ export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
 }
 
 /** Returns whether the new column accepts every geometry that the old one does. */
-function isKept(old: FieldType['geometry'], next: NonNullable<FieldType['geometry']>): boolean {
+function isGeometryCompatible(old: FieldType['geometry'], next: NonNullable<FieldType['geometry']>): boolean {
   const isKind = next.kind === 'geometry' ? old !== undefined : old?.kind === next.kind;
   return isKind && (next.srid === undefined || old?.srid === next.srid);
 }

@@ -31,15 +31,15 @@ import {
 } from '../../../engine/index.ts';
 import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
-import { notedHandle, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { changeLogHandle, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 
-const PAGE = 512;
+const PAGE_ROWS = 512;
 const PAGE_BYTES = 8 << 20;
 const TRANSACTION_BYTES = 256 << 20;
-const MAX_OPEN = 3;
+const MAX_OPEN_TRANSACTIONS = 3;
 /** After this many pages, the copier waits for all commits and reports its position. */
-const GROUP = 16;
+const PAGES_PER_CHECKPOINT = 16;
 const DUPLICATE = sqlErrors.dupEntry('', '').errno;
 
 export interface CopyOptions {
@@ -64,9 +64,9 @@ export class TableCopier {
   readonly #options: CopyOptions;
   readonly #source: TableCodec;
   readonly #target: TableWriter;
-  readonly #notesId: TableId;
+  readonly #changeLogId: TableId;
   /** The commits in flight. */
-  readonly #open = new Map<Transaction, Promise<void>>();
+  readonly #pendingCommits = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
   /** Rows below this key have been copied. Undefined means all rows. */
   #position: Key | undefined;
@@ -85,7 +85,7 @@ export class TableCopier {
     this.#options = options;
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
-    this.#notesId = from.notesId;
+    this.#changeLogId = from.notesId;
     this.#lastRowId = options.firstRowId;
     this.#isResumed = position !== undefined;
     this.#position =
@@ -110,22 +110,22 @@ export class TableCopier {
       for (let pages = 1; this.#position !== undefined; pages++) {
         await this.#copyPage({ start: this.#position, end });
         await this.#options.yieldPoint();
-        if (pages % GROUP !== 0 || this.#position === undefined) continue;
-        await this.#settle();
+        if (pages % PAGES_PER_CHECKPOINT !== 0 || this.#position === undefined) continue;
+        await this.#awaitCommits();
         await reached(keyToBytes(this.#position).toString('hex'), this.#rows);
       }
     } finally {
-      await Promise.all(this.#open.values());
+      await Promise.all(this.#pendingCommits.values());
     }
-    await this.#settle();
+    await this.#awaitCommits();
   }
 
   async #copyPage(range: KeyRange): Promise<void> {
     // Collected before the timestamp is taken, because a commit in between would not be visible at it.
-    const behind = [...this.#open.keys()];
+    const behind = [...this.#pendingCommits.keys()];
     const ts = await this.#options.storage.currentTs();
-    const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE });
-    const page = firstOf(await firstPage(scanner, PAGE));
+    const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE_ROWS });
+    const page = limitPageBytes(await firstPage(scanner, PAGE_ROWS));
     const last = page.at(-1);
     if (last === undefined) {
       this.#position = undefined;
@@ -134,7 +134,7 @@ export class TableCopier {
     const isCopied = !this.#isResumed && (await this.#append(ts, behind, page));
     this.#position = nextKey(last.key);
     if (!isCopied) {
-      await this.#settle();
+      await this.#awaitCommits();
       await this.catchUp(page.map(({ key }) => this.#source.handleOf(key)));
     }
     this.#rows += page.length;
@@ -159,14 +159,14 @@ export class TableCopier {
       throw error;
     }
     const committed = Promise.resolve(transaction.commit()).then(
-      () => void this.#open.delete(transaction),
+      () => void this.#pendingCommits.delete(transaction),
       (error: unknown) => {
         this.#failure ??= { error };
-        this.#open.delete(transaction);
+        this.#pendingCommits.delete(transaction);
       },
     );
-    this.#open.set(transaction, committed);
-    while (this.#open.size > MAX_OPEN) await this.#open.values().next().value;
+    this.#pendingCommits.set(transaction, committed);
+    while (this.#pendingCommits.size > MAX_OPEN_TRANSACTIONS) await this.#pendingCommits.values().next().value;
     return true;
   }
 
@@ -181,8 +181,8 @@ export class TableCopier {
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
   }
 
-  async #settle(): Promise<void> {
-    await Promise.all(this.#open.values());
+  async #awaitCommits(): Promise<void> {
+    await Promise.all(this.#pendingCommits.values());
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
@@ -192,17 +192,17 @@ export class TableCopier {
    */
   async catchUp(more: readonly Handle[] = []): Promise<number> {
     const snapshot = this.#options.storage.snapshot(await this.#options.storage.currentTs());
-    for (let i = 0; i < more.length; i += PAGE) await this.#erase(more.slice(i, i + PAGE));
-    for await (const { handles } of this.#noted(snapshot)) await this.#erase(handles);
+    for (let i = 0; i < more.length; i += PAGE_ROWS) await this.#erase(more.slice(i, i + PAGE_ROWS));
+    for await (const { handles } of this.#loggedChanges(snapshot)) await this.#erase(handles);
     let notes = 0;
-    for await (const { handles, keys } of this.#noted(snapshot)) {
+    for await (const { handles, keys } of this.#loggedChanges(snapshot)) {
       notes += keys.length;
-      await this.#putAgain(snapshot, handles, keys);
+      await this.#recopyRows(snapshot, handles, keys);
     }
     // Rows of `more` that were also in the change log have just been inserted, so they are erased first.
-    for (let i = 0; i < more.length; i += PAGE) {
-      await this.#erase(more.slice(i, i + PAGE));
-      await this.#putAgain(snapshot, more.slice(i, i + PAGE), []);
+    for (let i = 0; i < more.length; i += PAGE_ROWS) {
+      await this.#erase(more.slice(i, i + PAGE_ROWS));
+      await this.#recopyRows(snapshot, more.slice(i, i + PAGE_ROWS), []);
     }
     return notes;
   }
@@ -211,15 +211,15 @@ export class TableCopier {
    * Yields pages of the change log: the handles of changed rows in the copied part, in order, and the keys of all
    * entries on the page.
    */
-  async *#noted(
+  async *#loggedChanges(
     snapshot: Snapshot,
   ): AsyncGenerator<{ readonly handles: readonly Handle[]; readonly keys: readonly Key[] }> {
-    const scanner = snapshot.scan(recordRange(this.#notesId), {});
+    const scanner = snapshot.scan(recordRange(this.#changeLogId), {});
     let last: Handle | undefined;
-    for await (const page of pagesOf(scanner, PAGE)) {
+    for await (const page of pagesOf(scanner, PAGE_ROWS)) {
       const handles: Handle[] = [];
       for (const { key } of page) {
-        const handle = notedHandle(this.#notesId, key);
+        const handle = changeLogHandle(this.#changeLogId, key);
         const isBelow = this.#position === undefined || this.#source.recordKey(handle) < this.#position;
         const isCopied = isBelow || this.#isResumed;
         if (isCopied && handle !== last) handles.push(handle);
@@ -249,7 +249,7 @@ export class TableCopier {
   }
 
   /** Reinserts rows as of `snapshot`, and deletes the processed change log entries `keys`. */
-  async #putAgain(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
+  async #recopyRows(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
     const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
     await this.#transact(async (transaction) => {
       for (const handle of handles) {
@@ -275,7 +275,7 @@ export class TableCopier {
 }
 
 /** Returns as many rows as fit in one transaction, but at least one. */
-function firstOf(page: readonly KvPair[]): readonly KvPair[] {
+function limitPageBytes(page: readonly KvPair[]): readonly KvPair[] {
   let bytes = 0;
   const count = page.findIndex(({ value }, i) => {
     bytes += value.length;

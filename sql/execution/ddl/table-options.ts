@@ -109,12 +109,12 @@ function knownEngine({ statement }: DdlContext, name: string, table: string): st
   return DEFAULT_ENGINE;
 }
 
-const MOST_ROWS = 2 ** 32 - 1;
+const MAX_ROWS_LIMIT = 2 ** 32 - 1;
 
 /** MAX_ROWS and MIN_ROWS are capped at 32 bits. */
 function optionText(name: string, value: string | number | bigint): string {
   const isCount = name === 'max_rows' || name === 'min_rows';
-  return isCount && Number(value) > MOST_ROWS ? String(MOST_ROWS) : String(value);
+  return isCount && Number(value) > MAX_ROWS_LIMIT ? String(MAX_ROWS_LIMIT) : String(value);
 }
 
 export function engineOf({ options }: TableInfo): string {
@@ -130,7 +130,7 @@ export function rowFormatOf(table: TableInfo): string {
 
 /* ------------------------------------------------------------------ the other options */
 
-const SHOWN = [
+const SHOW_CREATE_OPTIONS = [
   'min_rows',
   'max_rows',
   'avg_row_length',
@@ -144,7 +144,7 @@ const SHOWN = [
   'key_block_size',
 ];
 
-const LISTED = [
+const INFOSCHEMA_OPTIONS = [
   'max_rows',
   'min_rows',
   'avg_row_length',
@@ -158,7 +158,7 @@ const LISTED = [
   'delay_key_write',
 ];
 
-function given({ options }: TableInfo, names: readonly string[]): readonly (readonly [string, string])[] {
+function specifiedOptions({ options }: TableInfo, names: readonly string[]): readonly (readonly [string, string])[] {
   return names.flatMap((name) => {
     const value = options[name];
     return value === undefined || value.toLowerCase() === 'default' ? [] : [[name, value.toUpperCase()] as const];
@@ -166,17 +166,17 @@ function given({ options }: TableInfo, names: readonly string[]): readonly (read
 }
 
 export function isShownOption(name: string): boolean {
-  return SHOWN.includes(name) || name === 'connection';
+  return SHOW_CREATE_OPTIONS.includes(name) || name === 'connection';
 }
 
 /** Formats the options as SHOW CREATE TABLE does. */
 export function shownOptions(table: TableInfo): readonly string[] {
-  return given(table, SHOWN).map(([name, value]) => `${name.toUpperCase()}=${value}`);
+  return specifiedOptions(table, SHOW_CREATE_OPTIONS).map(([name, value]) => `${name.toUpperCase()}=${value}`);
 }
 
 /** Formats information_schema's CREATE_OPTIONS, which has its own order and spelling. */
 export function createOptions(table: TableInfo): string {
-  const options = given(table, LISTED).map(
+  const options = specifiedOptions(table, INFOSCHEMA_OPTIONS).map(
     ([name, value]) => `${name === 'key_block_size' ? 'KEY_BLOCK_SIZE' : name}=${value}`,
   );
   if (table.partitioning !== undefined) options.push('partitioned');

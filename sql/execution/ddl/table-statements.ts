@@ -36,21 +36,21 @@ import {
 import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { buildPartitioning, knownPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
-import { newOptionsPlaced } from './placement-options.ts';
+import { newOptionsWithPolicy } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
 import { recycleTable } from './recovery/recycle.ts';
-import { checkConstraintNames, checkReferences, checkWaitingReferences } from './reference-check.ts';
+import { checkConstraintNames, checkDanglingReferences, checkReferences } from './reference-check.ts';
 import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
 import { withInheritedTtl, withTtlOptions } from './ttl-options.ts';
 
-type Complete = (table: TableInfo) => TableInfo;
+type TableFinalizer = (table: TableInfo) => TableInfo;
 
 /** `complete` adds attributes that the syntax cannot express. */
 export async function createTable(
   context: DdlContext,
   node: ddl.CreateTable,
-  complete: Complete = (table) => table,
+  complete: TableFinalizer = (table) => table,
 ): Promise<TableInfo | undefined> {
   const { database } = qualify(context, node.table);
   const partitioning = node.partitioning && (await knownPartitioning(context, node.partitioning));
@@ -70,16 +70,16 @@ function newTable(
   context: DdlContext,
   schema: SchemaEdit,
   node: ddl.CreateTable,
-  complete: Complete,
+  complete: TableFinalizer,
 ): TableInfo | undefined {
   const { database, name } = qualify(context, node.table);
   const { info } = databaseFor(schema, context, database);
-  if (isTaken(context, schema, node)) return undefined;
+  if (isNameTaken(context, schema, node)) return undefined;
   const collation = findCollation(info.collation) ?? defaultCollation;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
   const sharded = withSharding(context, complete(buildTable(context, node, place)), node.options);
   const defined = withTtlOptions(context, sharded, node.options);
-  const options = newOptionsPlaced(context, defined.options, node.options, info, isTemporaryTable(defined));
+  const options = newOptionsWithPolicy(context, defined.options, node.options, info, isTemporaryTable(defined));
   let built: TableInfo = { ...defined, options };
   if (node.partitioning !== undefined) {
     checkMayHavePartitions(built);
@@ -88,12 +88,12 @@ function newTable(
   const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
-  checkWaitingReferences(schema, database, table);
+  checkDanglingReferences(schema, database, table);
   logCreatedTable(context, database, table);
   return table;
 }
 
-function isTaken(context: DdlContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
+function isNameTaken(context: DdlContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
   const { database, name } = qualify(context, node.table);
   const found = schema.table(database, name);
   if (found === undefined) return false;
@@ -107,15 +107,15 @@ function putNewTable(schema: SchemaEdit, database: string, table: TableInfo): vo
   const found = schema.snapshot.database(database);
   if (found === undefined) throw sqlErrors.badDb(database);
   schema.putTable(found.info, table);
-  startIds(schema, table);
+  initAutoIncrement(schema, table);
 }
 
-function startIds({ transaction }: SchemaEdit, table: TableInfo): void {
+function initAutoIncrement({ transaction }: SchemaEdit, table: TableInfo): void {
   if (table.autoIncrementStart <= 1) return;
   transaction.put(autoIncrementKey(table.databaseId, table.id), encodeCounter(BigInt(table.autoIncrementStart - 1)));
 }
 
-export interface FilledWith<T> {
+export interface FillResult<T> {
   readonly answer: T;
   /** The rows for the binlog. If this is empty, the binlog reads them from the table. */
   readonly rows: readonly WrittenRow[];
@@ -128,8 +128,8 @@ export interface FilledWith<T> {
 export async function createFilledTable<T>(
   context: DdlContext,
   node: ddl.CreateTable,
-  complete: Complete,
-  fill: (table: TableInfo) => Promise<FilledWith<T>>,
+  complete: TableFinalizer,
+  fill: (table: TableInfo) => Promise<FillResult<T>>,
 ): Promise<T | undefined> {
   const { catalog, statement } = context;
   const { database } = qualify(context, node.table);
@@ -137,8 +137,8 @@ export async function createFilledTable<T>(
     const made = newTable(context, schema, node, complete);
     if (made === undefined) return undefined;
     schema.reserveId();
-    startIds(schema, made);
-    return { ...made, filledFrom: NOTHING };
+    initAutoIncrement(schema, made);
+    return { ...made, filledFrom: NO_TABLE_ID };
   });
   if (table === undefined) return undefined;
   return catalog.hiddenTables.fill(table, async (publish) => {
@@ -147,8 +147,8 @@ export async function createFilledTable<T>(
       const { info } = databaseFor(schema, context, database);
       // The database was dropped and recreated, or the name taken, while the table was being filled.
       if (info.id !== table.databaseId) throw sqlErrors.badDb(database);
-      if (isTaken(context, schema, node)) return false;
-      checkWaitingReferences(schema, database, table);
+      if (isNameTaken(context, schema, node)) return false;
+      checkDanglingReferences(schema, database, table);
       await publish(schema.transaction);
       schema.putTable(info, table);
       const notes = statement.changeNotes?.statement;
@@ -164,7 +164,7 @@ export async function createFilledTable<T>(
 }
 
 /** The value of `filledFrom` for a table that replaces none. */
-const NOTHING = 0 as TableId;
+const NO_TABLE_ID = 0 as TableId;
 
 export async function createTableLike(context: DdlContext, node: ddl.CreateTableLike): Promise<void> {
   const { database, name } = qualify(context, node.table);
@@ -193,7 +193,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
       createTime: nowSeconds(context),
       checks: like.checks.map((check) => ({ ...check, name: names.next() })),
     };
-    checkWaitingReferences(schema, database, table);
+    checkDanglingReferences(schema, database, table);
     putNewTable(schema, database, withInheritedTtl(context, table));
   });
 }
@@ -298,7 +298,7 @@ export async function renameTables(
       const constraints = renamedConstraints(table, from.name, to.name);
       const renamed = { ...table, ...constraints, name: to.name, databaseId: target.info.id };
       checkConstraintNames(schema, to.database, renamed, table);
-      checkWaitingReferences(schema, to.database, renamed);
+      checkDanglingReferences(schema, to.database, renamed);
       schema.putTable(target.info, renamed);
       renameReferences(schema, from, to);
       if (source.info.id !== target.info.id) await moveAllocators(context, schema, table, target.info.id);

@@ -43,7 +43,7 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
     ttl = { ...ttl, ...(option.name === 'ttl_enable' ? enabledOf(text) : jobIntervalOf(text)) };
   }
   if (ttl !== undefined && isFractional(ttl)) warnOf(context.statement, sqlErrors.fractionalTtl(ttl.interval));
-  return checked(withTtl(table, ttl));
+  return validateTtl(withTtl(table, ttl));
 }
 
 /** Returns the table of CREATE TABLE … LIKE. It is often meant as an archive, so an active TTL causes a warning. */
@@ -67,7 +67,7 @@ export function withAlteredTtl(
   const ttl = ttlOf(table);
   if (ttl !== undefined && ttlColumn(table, ttl) === undefined)
     throw sqlErrors.ttlColumnCannotDrop(ttlColumn(before, ttl)?.name ?? '');
-  return checked(table);
+  return validateTtl(table);
 }
 
 /** Expiry jobs delete with the server's privileges, so an ALTER TABLE that decides which rows expire needs DELETE. */
@@ -98,7 +98,7 @@ function expiryRule(table: TableInfo): string | undefined {
 }
 
 /** Throws 8148 or 8153. The rule about foreign keys is in `reference-check.ts`. */
-function checked(table: TableInfo): TableInfo {
+function validateTtl(table: TableInfo): TableInfo {
   const ttl = ttlOf(table);
   const column = ttl && ttlColumn(table, ttl);
   if (column === undefined) return table;

@@ -12,7 +12,7 @@ import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import type { Need } from '../../statement/required-privileges.ts';
 import {
   type ExecutablePlan,
-  SchemaMoved,
+  SchemaChangedError,
   type StatementContext,
   type StatementOutcome,
 } from '../../statement/statement-context.ts';
@@ -39,14 +39,14 @@ export interface GuardedWriteOptions {
   readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>;
 }
 
-export interface ReachedTable extends WrittenTable {
+export interface AffectedTable extends WrittenTable {
   /** The table is only read, for a foreign key check. */
   readonly isParent?: boolean;
 }
 
 /** Returns the targets, the tables that foreign key cascades can change, and the parent tables that are checked. */
-export function reachedTables(snapshot: CatalogSnapshot, targets: readonly WrittenTable[]): readonly ReachedTable[] {
-  const reached = new Map<number, ReachedTable>();
+export function affectedTables(snapshot: CatalogSnapshot, targets: readonly WrittenTable[]): readonly AffectedTable[] {
+  const reached = new Map<number, AffectedTable>();
   const visit = (written: WrittenTable): void => {
     if (reached.has(written.table.id)) return;
     reached.set(written.table.id, written);
@@ -87,7 +87,7 @@ export class GuardedWrite implements ExecutablePlan {
     this.readsWholeTable = options.plan.readsWholeTable;
     this.namedTables = options.namedTables;
     this.locksReads = options.locksReads ?? 'always';
-    const written = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
+    const written = affectedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
     this.#tables = new Map([
       ...Array.from(options.namedTables, (id) => [id, 'read'] as const),
       ...(options.lockingReads ?? []),
@@ -102,7 +102,7 @@ export class GuardedWrite implements ExecutablePlan {
       const wait = lockTables(this.#options.catalog.metadataLocks, this.#tables, transaction, statement);
       if (isPromise(wait)) return wait.then(() => this.execute(statement));
       const { newest, snapshot, plan } = this.#options;
-      if (newest().version !== snapshot.version) throw new SchemaMoved();
+      if (newest().version !== snapshot.version) throw new SchemaChangedError();
       return plan.execute(statement);
     });
   }

@@ -44,18 +44,18 @@ export class InsertIds {
   #series: IdSeries | undefined;
   /** The allocator's position before the first row, and before and after the current row. */
   #start: bigint | undefined;
-  #mark = 0n;
-  #after = 0n;
+  #markBeforeRow = 0n;
+  #markAfterRow = 0n;
   #isGenerated = false;
   /** The id of the last rejected row. */
-  #refused: Datum = null;
+  #rejectedRowId: Datum = null;
   /** The number of ids generated for rows that became updates, and the first id after those of the inserted rows. */
-  #spent = 0n;
-  #unused = 0n;
+  #idsLostToUpdates = 0n;
+  #firstUnusedId = 0n;
   #firstGenerated: number | bigint | undefined;
   /** The id of the last row processed, and whether any row was stored. */
   #last: Datum = null;
-  #isAnyKept = false;
+  #hasWrittenRow = false;
 
   /** `source` is undefined for a table without an AUTO_INCREMENT column. */
   constructor(statement: StatementContext, source: IdSource | undefined) {
@@ -73,17 +73,17 @@ export class InsertIds {
   settle(values: Datum[], given: Datum | undefined): ValueOrPromise<void> {
     if (this.#source === undefined) return;
     const { allocator, key } = this.#source;
-    this.#mark = allocator.mark(key);
-    this.#start ??= this.#mark;
+    this.#markBeforeRow = allocator.mark(key);
+    this.#start ??= this.#markBeforeRow;
     this.#isGenerated =
       given === undefined || given === null || (given === 0 && !this.#statement.evaluation.sqlMode.noAutoValueOnZero);
-    const settled = this.#isGenerated ? this.#generate(this.#source, values) : this.#follow(given as Datum);
+    const settled = this.#isGenerated ? this.#generate(this.#source, values) : this.#advancePast(given as Datum);
     if (isPromise(settled)) return settled.then(() => this.#settled(allocator, key));
     this.#settled(allocator, key);
   }
 
   #settled(allocator: StatementIds, key: Key): void {
-    this.#after = allocator.mark(key);
+    this.#markAfterRow = allocator.mark(key);
   }
 
   #generate(source: IdSource, values: Datum[]): ValueOrPromise<void> {
@@ -109,7 +109,7 @@ export class InsertIds {
   }
 
   /** Advances the allocator past an explicit id. */
-  #follow(given: Datum): ValueOrPromise<void> {
+  #advancePast(given: Datum): ValueOrPromise<void> {
     const { allocator, key, refusesExplicitIds } = this.#source as IdSource;
     if (refusesExplicitIds === true) throw sqlErrors.invalidAutoRandom(EXPLICIT_IDS_REFUSED);
     this.#last = given;
@@ -126,11 +126,11 @@ export class InsertIds {
 
   /** Records that the row was inserted. */
   kept(): void {
-    this.#mark = this.#after;
-    this.#isAnyKept = true;
+    this.#markBeforeRow = this.#markAfterRow;
+    this.#hasWrittenRow = true;
     if (!this.#isGenerated) return;
     this.#firstGenerated ??= this.#last as number | bigint;
-    if (this.#spent > 0n) this.#unused = BigInt(this.#last as number | bigint) + this.#increment();
+    if (this.#idsLostToUpdates > 0n) this.#firstUnusedId = BigInt(this.#last as number | bigint) + this.#increment();
   }
 
   /**
@@ -139,15 +139,15 @@ export class InsertIds {
    */
   updatedInstead(): void {
     if (this.#isGenerated) {
-      this.#spent++;
-      this.#unused = BigInt(this.#last as number | bigint);
+      this.#idsLostToUpdates++;
+      this.#firstUnusedId = BigInt(this.#last as number | bigint);
     }
     this.refused();
   }
 
   /** Records that the existing row was changed and now has `id`. */
   changed(id: Datum): void {
-    this.#isAnyKept = true;
+    this.#hasWrittenRow = true;
     this.#last = id;
   }
 
@@ -158,28 +158,29 @@ export class InsertIds {
   savepoint(): () => void {
     const source = this.#source;
     if (source === undefined) return NOTHING_TO_UNDO;
-    const [mark, after, isGenerated] = [this.#mark, this.#after, this.#isGenerated];
-    const [first, last, isAnyKept] = [this.#firstGenerated, this.#last, this.#isAnyKept];
+    const [mark, after, isGenerated] = [this.#markBeforeRow, this.#markAfterRow, this.#isGenerated];
+    const [first, last, isAnyKept] = [this.#firstGenerated, this.#last, this.#hasWrittenRow];
     return () => {
-      source.allocator.giveBack(source.key, after, this.#after);
-      [this.#mark, this.#after, this.#isGenerated] = [mark, after, isGenerated];
-      [this.#firstGenerated, this.#last, this.#isAnyKept] = [first, last, isAnyKept];
+      source.allocator.giveBack(source.key, after, this.#markAfterRow);
+      [this.#markBeforeRow, this.#markAfterRow, this.#isGenerated] = [mark, after, isGenerated];
+      [this.#firstGenerated, this.#last, this.#hasWrittenRow] = [first, last, isAnyKept];
     };
   }
 
   /** Records that the row was not inserted, so the next row may reuse its id. */
   refused(): void {
-    if (this.#source === undefined || this.#after === this.#mark) return;
-    this.#source.allocator.giveBack(this.#source.key, this.#mark, this.#after);
-    this.#after = this.#mark;
-    this.#refused = this.#last;
+    if (this.#source === undefined || this.#markAfterRow === this.#markBeforeRow) return;
+    this.#source.allocator.giveBack(this.#source.key, this.#markBeforeRow, this.#markAfterRow);
+    this.#markAfterRow = this.#markBeforeRow;
+    this.#rejectedRowId = this.#last;
   }
 
-  #loseIds(): ValueOrPromise<void> {
-    if (this.#source === undefined || this.#refused === null) return;
+  #discardReservedIds(): ValueOrPromise<void> {
+    if (this.#source === undefined || this.#rejectedRowId === null) return;
     const { allocator, key, losesIds } = this.#source;
-    if (losesIds) return allocator.rebase(key, wholeId(this.#refused));
-    if (this.#spent > 0n) return allocator.rebase(key, this.#unused + (this.#spent - 1n) * this.#increment());
+    if (losesIds) return allocator.rebase(key, wholeId(this.#rejectedRowId));
+    if (this.#idsLostToUpdates > 0n)
+      return allocator.rebase(key, this.#firstUnusedId + (this.#idsLostToUpdates - 1n) * this.#increment());
   }
 
   #increment(): bigint {
@@ -194,7 +195,7 @@ export class InsertIds {
     if (!(error instanceof SqlError)) return this.takeBack();
     this.refused();
     if (this.#firstGenerated !== undefined) this.#statement.evaluation.session.setLastInsertId(this.#firstGenerated);
-    return this.#loseIds();
+    return this.#discardReservedIds();
   }
 
   /**
@@ -202,7 +203,7 @@ export class InsertIds {
    * LAST_INSERT_ID().
    */
   takeBack(): void {
-    this.#mark = this.#start ?? this.#mark;
+    this.#markBeforeRow = this.#start ?? this.#markBeforeRow;
     this.refused();
     const { session } = this.#statement.evaluation;
     if (session.lastInsertIdChanges !== this.#changesBefore) session.setLastInsertId(this.#lastBefore);
@@ -211,8 +212,8 @@ export class InsertIds {
   /** Sets LAST_INSERT_ID() at the end of the statement, and returns the insert id for the OK packet. */
   finish(): ValueOrPromise<number | bigint> {
     return chain(
-      chain(this.#loseIds(), () => this.#flush()),
-      () => this.#answer(),
+      chain(this.#discardReservedIds(), () => this.#flush()),
+      () => this.#reportedInsertId(),
     );
   }
 
@@ -220,14 +221,14 @@ export class InsertIds {
     return this.#source?.allocator.flush?.(this.#source.key);
   }
 
-  #answer(): number | bigint {
+  #reportedInsertId(): number | bigint {
     const { session } = this.#statement.evaluation;
     if (this.#firstGenerated !== undefined) {
       session.setLastInsertId(this.#firstGenerated);
       return this.#firstGenerated;
     }
     if (session.lastInsertIdChanges !== this.#changesBefore) return session.lastInsertId();
-    if (!this.#isAnyKept || this.#last === null) return 0;
+    if (!this.#hasWrittenRow || this.#last === null) return 0;
     const id = wholeId(this.#last);
     // The protocol field is unsigned, so clients see -1 as 2^64 - 1.
     return id < 0n ? BigInt.asUintN(64, id) : (this.#last as number | bigint);

@@ -1,7 +1,7 @@
 /** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
 
 import { chain, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
-import { countWarnings, ignoring, type Operator, SqlError, type SqlWarning } from '../../../engine/index.ts';
+import { countWarnings, type Operator, SqlError, type SqlWarning, withIgnore } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { BoundInsert, InsertItem } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
@@ -29,7 +29,7 @@ export class InsertPlan {
   readonly #rowSubqueries: RowSubqueries;
   /** The source query can be streamed while rows are inserted. */
   readonly #insertsWhileReading: boolean;
-  readonly #callsPrograms: boolean;
+  readonly #callsStoredPrograms: boolean;
   /** The statement has several rows, so its OK packet reports records, duplicates and warnings. */
   readonly #isBulk: boolean;
 
@@ -48,7 +48,7 @@ export class InsertPlan {
     const initial = compileInitial(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
-    this.#callsPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
+    this.#callsStoredPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
     // The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition.
     const tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? initial.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
@@ -64,7 +64,7 @@ export class InsertPlan {
   }
 
   #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
-    const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+    const base = this.#bound.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
     if (!this.#rowSubqueries.isEmpty)
@@ -72,10 +72,10 @@ export class InsertPlan {
     if (this.#bound.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#bound.rowCount);
     for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
     if (this.#source === undefined)
-      return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows(run)));
+      return this.#insert(run, count, () => this.#inserter.insert(run, this.#valuesRows(run)));
     const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
     // A stored function must see the earlier rows, and what their triggers did.
-    if (this.#insertsWhileReading && (this.#callsPrograms || this.#inserter.changesOnlyTarget(run.session))) {
+    if (this.#insertsWhileReading && (this.#callsStoredPrograms || this.#inserter.changesOnlyTarget(run.session))) {
       return this.#insert(run, count, () => this.#insertFrom(source, run));
     }
     return afterReading(source, evaluation, (held) =>
@@ -88,7 +88,7 @@ export class InsertPlan {
     return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
   }
 
-  #ownRows({ session }: InsertRun): RowFeed {
+  #valuesRows({ session }: InsertRun): RowFeed {
     const { rowCount, plainRows } = this.#bound;
     const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
     const items = (at: number, isQuiet = false): readonly AssignedValue[] =>
@@ -102,11 +102,11 @@ export class InsertPlan {
     const { evaluation } = run.session;
     const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#feed(rows));
     // A stored function may read the rows that the statement has inserted so far.
-    if (this.#callsPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
-    return this.#insertGathered(source, run, new RowCoalescer(insert));
+    if (this.#callsStoredPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
+    return this.#insertCoalesced(source, run, new RowCoalescer(insert));
   }
 
-  async #insertGathered(source: Operator, { session }: InsertRun, gathered: RowCoalescer): Promise<void> {
+  async #insertCoalesced(source: Operator, { session }: InsertRun, gathered: RowCoalescer): Promise<void> {
     try {
       await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
     } catch (error) {
@@ -147,7 +147,7 @@ export class InsertPlan {
   }
 
   /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
-  #takeBack(run: InsertRun): void {
+  #resetForRetry(run: InsertRun): void {
     run.session.countRows(this.#catalog.statistics, this.#bound.table, -run.added);
     if (run.claimsAtCommit) run.ids.takeBack();
   }
@@ -157,7 +157,7 @@ export class InsertPlan {
     const records = run.records - run.omitted;
     const { ignore, context, table } = this.#bound;
     run.session.countRows(this.#catalog.statistics, table, run.added);
-    run.session.statement.whenRedone(() => this.#takeBack(run));
+    run.session.statement.whenRedone(() => this.#resetForRetry(run));
     const updated = context.environment.countFoundRows ? run.touched : run.updated;
     // For INSERT … SELECT, only rows that changed count as duplicates.
     const duplicates = ignore ? records - copied : deleted + (this.#source === undefined ? updated : run.updated);

@@ -4,7 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type Datum, type EvaluationContext, type FieldType, ignoring } from '../../../engine/index.ts';
+import { type Datum, type EvaluationContext, type FieldType, withIgnore } from '../../../engine/index.ts';
 import type { BoundInsert } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { AscendingKeys } from '../../schema/table/ascending-keys.ts';
@@ -65,7 +65,7 @@ export class LoadPlan {
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
     return chain(this.#open(statement), (context) => {
-      const evaluation = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+      const evaluation = this.#bound.ignore ? withIgnore(context.evaluation) : context.evaluation;
       const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);
       const run = this.#inserter.begin(session, batch.totals.records);
       if (!this.#rowSubqueries.isEmpty)

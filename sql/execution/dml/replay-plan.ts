@@ -50,13 +50,13 @@ export interface ReplaySettings {
   readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
 }
 
-interface PlacedRow extends ImagePair {
+interface MappedRow extends ImagePair {
   /** Their columns are offsets in the table. */
   readonly patches: readonly JsonPatch[] | undefined;
 }
 
 /** The number of rows whose unique keys are locked in one batch. */
-const ROWS_AHEAD = 128;
+const LOCK_BATCH_ROWS = 128;
 
 export class ReplayPlan {
   readonly #events: readonly (readonly [ReplayedRows, WrittenTable])[];
@@ -82,7 +82,7 @@ export class ReplayPlan {
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
     const evaluation = deriveEvaluation(context.evaluation, { sqlMode });
     const locks = locksOf(context);
-    const placed: (readonly PlacedRow[] | undefined)[] = [];
+    const placed: (readonly MappedRow[] | undefined)[] = [];
     try {
       const ahead = new WriteSession(statement, evaluation, locks);
       await this.#lockAhead(ahead, placed);
@@ -98,7 +98,7 @@ export class ReplayPlan {
         session.zoneName = event.timeZone;
         if (!checksForeignKeys) session.skipForeignKeys();
         before = event;
-        const rows = placed[index] ?? placeRows(event, target, this.#settings, session.evaluation);
+        const rows = placed[index] ?? mapRowsToTable(event, target, this.#settings, session.evaluation);
         await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, rows);
         const pause = ahead.pause();
         if (pause !== undefined) await pause;
@@ -119,14 +119,14 @@ export class ReplayPlan {
   }
 
   /** With remote stores, decodes the rows into `placed` and locks their keys. */
-  async #lockAhead(session: WriteSession, placed: (readonly PlacedRow[] | undefined)[]): Promise<void> {
+  async #lockAhead(session: WriteSession, placed: (readonly MappedRow[] | undefined)[]): Promise<void> {
     const keys = new ReplayedKeys(session);
     try {
       for (const [index, [event, target]] of this.#events.entries()) {
         const changer = this.#changers.of(target);
         if (!mayLockAhead(session, changer)) continue;
         const inZone = new WriteSession(session.statement, this.#inZoneOf(event, session.evaluation), session.locks);
-        const rows = placeRows(event, target, this.#settings, inZone.evaluation);
+        const rows = mapRowsToTable(event, target, this.#settings, inZone.evaluation);
         placed[index] = rows;
         keys.add(inZone, changer, rows, this.#checksForeignKeys(event));
       }
@@ -152,7 +152,7 @@ class EventApplier {
     this.#settings = settings;
   }
 
-  async apply(event: ReplayedRows, rows: readonly PlacedRow[]): Promise<void> {
+  async apply(event: ReplayedRows, rows: readonly MappedRow[]): Promise<void> {
     const { kind } = event;
     if (kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
     const finder = await this.#finder(rows);
@@ -166,7 +166,7 @@ class EventApplier {
     if (kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#changer.table, -rows.length);
   }
 
-  #finder(rows: readonly PlacedRow[]): Promise<RowFinder> {
+  #finder(rows: readonly MappedRow[]): Promise<RowFinder> {
     return findRows(
       this.#session,
       this.#changer.writer,
@@ -183,7 +183,7 @@ class EventApplier {
 
   async #changeOne(
     finder: RowFinder,
-    { before, after, patches = [] }: PlacedRow,
+    { before, after, patches = [] }: MappedRow,
     stored: readonly number[],
   ): Promise<void> {
     const session = this.#session;
@@ -211,15 +211,15 @@ class EventApplier {
   async #insert(images: readonly RowImage[]): Promise<void> {
     const session = this.#session;
     const { writer, table } = this.#changer;
-    await this.#followIds(images);
+    await this.#advanceAutoIncrement(images);
     const claimsAhead = this.#changer.needsOnlyKeys(session);
-    for (let first = 0; first < images.length; first += ROWS_AHEAD) {
+    for (let first = 0; first < images.length; first += LOCK_BATCH_ROWS) {
       const made: NewRow[] = [];
-      for (const image of images.slice(first, first + ROWS_AHEAD)) made.push(await this.#makeRow(image));
+      for (const image of images.slice(first, first + LOCK_BATCH_ROWS)) made.push(await this.#makeRow(image));
       const claimed = claimsAhead && made.length > 1 ? await writer.claimAhead(session, made) : 0;
       for (const row of made.slice(0, claimed)) writer.put(session, row);
       for (const row of made.slice(claimed)) {
-        if (this.#settings.isIdempotent) await this.#makeWay(row);
+        if (this.#settings.isIdempotent) await this.#deleteConflicts(row);
         const inserted = this.#changer.insert(session, row);
         if (inserted !== undefined) await inserted;
       }
@@ -229,7 +229,7 @@ class EventApplier {
     this.#session.countRows(this.#catalog.statistics, table, images.length);
   }
 
-  async #makeWay(row: NewRow): Promise<void> {
+  async #deleteConflicts(row: NewRow): Promise<void> {
     const { writer } = this.#changer;
     for (const { handle } of await writer.conflicts(this.#session, row, { all: true, isKept: false })) {
       const existing = await writer.read(this.#session, handle);
@@ -238,7 +238,7 @@ class EventApplier {
   }
 
   /** Advances AUTO_INCREMENT past the ids in the event. */
-  async #followIds(images: readonly RowImage[]): Promise<void> {
+  async #advanceAutoIncrement(images: readonly RowImage[]): Promise<void> {
     const { rules, table } = this.#changer;
     const column = rules.autoIncrement;
     if (column === undefined) return;
@@ -288,12 +288,12 @@ type Convert = (evaluation: EvaluationContext, value: Datum, rowNumber: number) 
 const toLocalTime: Convert = ({ timeZone }, value) => timestampFromUtc(value as DateTime, timeZone);
 
 /** Maps an event's rows to the table's columns, and converts types where needed. Throws error 1677. */
-function placeRows(
+function mapRowsToTable(
   event: ReplayedRows,
   { database, table }: WrittenTable,
   settings: ReplaySettings,
   evaluation: EvaluationContext,
-): readonly PlacedRow[] {
+): readonly MappedRow[] {
   const columns = replicatedColumns(table);
   const matches = event.match(columns);
   const shared = columns.slice(0, matches.length);

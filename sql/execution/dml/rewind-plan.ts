@@ -209,8 +209,8 @@ class TableRewind {
     }
     this.deleted += gone.length;
     this.updated += changed.length;
-    await this.#remember(this.#removed, replaced);
-    await this.#remember(
+    await this.#bufferRows(this.#removed, replaced);
+    await this.#bufferRows(
       this.#written,
       changed.map(({ after }) => after),
     );
@@ -247,7 +247,7 @@ class TableRewind {
       const handle = key === undefined ? await this.#newHandle(values) : this.#writer.codec.handleOf(key);
       rows.push(this.#writer.encode(session, { handle, values }));
     }
-    await this.#followIds(rows);
+    await this.#advanceAutoIncrement(rows);
     for (let at = 0; at < rows.length; at += KEYS_PER_LOCK) {
       const some = rows.slice(at, at + KEYS_PER_LOCK);
       const claimed = await this.#writer.claimAhead(session, some);
@@ -258,7 +258,7 @@ class TableRewind {
       }
     }
     this.inserted += rows.length;
-    await this.#remember(this.#written, rows);
+    await this.#bufferRows(this.#written, rows);
   }
 
   async #newHandle(values: readonly Datum[]): Promise<Handle> {
@@ -272,7 +272,7 @@ class TableRewind {
   }
 
   /** TRUNCATE or ALTER TABLE may have lowered the AUTO_INCREMENT counter since. */
-  async #followIds(rows: readonly StoredRow[]): Promise<void> {
+  async #advanceAutoIncrement(rows: readonly StoredRow[]): Promise<void> {
     const column = this.changer.rules.autoIncrement;
     if (column === undefined) return;
     const ids = rows.map(({ values }) => counterOf(column, wholeId(values[column.offset] ?? 0)));
@@ -280,7 +280,7 @@ class TableRewind {
     if (largest > 0n) await this.#parts.catalog.ids.follow(this.#target.table, largest);
   }
 
-  async #remember(buffer: SpillableRowBuffer | undefined, rows: readonly StoredRow[]): Promise<void> {
+  async #bufferRows(buffer: SpillableRowBuffer | undefined, rows: readonly StoredRow[]): Promise<void> {
     if (buffer === undefined || rows.length === 0) return;
     const source = new Values(
       buffer.types,

@@ -59,12 +59,12 @@ import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
 
 /** The number of rows that are built before their keys are locked in one batch. */
-const ROWS_AHEAD = 128;
+const LOCK_BATCH_ROWS = 128;
 /**
  * The most keys for which the uniqueness check is deferred to a one-phase commit. A larger statement must lock its keys
  * as it goes.
  */
-const MAX_UNCLAIMED_KEYS = 49_152;
+const MAX_DEFERRED_UNIQUE_KEYS = 49_152;
 
 /** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
 export interface RowFeed {
@@ -122,14 +122,14 @@ interface BatchedRow {
 }
 
 /** Rows that are built ahead. Their warnings are held back, so that they stay in order with those about duplicates. */
-interface RowBatch extends Evaluating {
+interface RowBatch extends HasEvaluation {
   readonly rows: BatchedRow[];
   readonly warnings: (() => void)[];
 }
 
-type Evaluating = Pick<WriteSession, 'evaluation'>;
+type HasEvaluation = Pick<WriteSession, 'evaluation'>;
 
-interface LeftColumn {
+interface OmittedColumn {
   readonly offset: number;
   readonly value: RowValue;
 }
@@ -148,8 +148,8 @@ export class RowInserter {
   readonly #updatedOffsets: ReadonlySet<number>;
   readonly #sets: readonly Assignment[];
   /** The omitted columns: those with a default expression, and those without any default. */
-  readonly #computed: readonly LeftColumn[];
-  readonly #required: readonly LeftColumn[];
+  readonly #computed: readonly OmittedColumn[];
+  readonly #required: readonly OmittedColumn[];
   readonly #refusesNull: boolean;
   readonly #idSource: IdSource | undefined;
   /** The offset of the AUTO_INCREMENT column, or -1 if there is none. */
@@ -180,7 +180,7 @@ export class RowInserter {
     this.#sets = bound.sets.map((assignment) => this.#assignment(assignment, false));
     const { rules } = this.#changer;
     const given = new Set([...offsets, ...this.#sets.map(({ offset }) => offset)]);
-    const left = (offsets: readonly number[]): readonly LeftColumn[] =>
+    const left = (offsets: readonly number[]): readonly OmittedColumn[] =>
       offsets
         .filter((offset) => !given.has(offset))
         .map((offset) => ({ offset, value: rules.defaults[offset] as RowValue }));
@@ -263,7 +263,7 @@ export class RowInserter {
     const { session } = run;
     const { writer } = this.#changer;
     if (run.evaluateSubquery !== undefined) return;
-    const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
+    const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_DEFERRED_UNIQUE_KEYS;
     const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
     run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
   }
@@ -280,11 +280,11 @@ export class RowInserter {
     if (feed.count >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#insertLockingAhead(run, feed);
     for (let i = 0; i < feed.count; i++) {
       const pending = this.#insertOne(run, feed, i) ?? run.session.pause();
-      if (pending !== undefined) return this.#insertLater(run, feed, i + 1, pending);
+      if (pending !== undefined) return this.#insertRestAsync(run, feed, i + 1, pending);
     }
   }
 
-  async #insertLater(run: InsertRun, feed: RowFeed, first: number, pending: Promise<void>): Promise<void> {
+  async #insertRestAsync(run: InsertRun, feed: RowFeed, first: number, pending: Promise<void>): Promise<void> {
     await pending;
     for (let i = first; i < feed.count; i++) {
       const written = this.#insertOne(run, feed, i);
@@ -374,7 +374,7 @@ export class RowInserter {
   }
 
   async #insertInBatches(run: InsertRun, feed: RowFeed): Promise<void> {
-    for (let first = 0; first < feed.count; first += ROWS_AHEAD) {
+    for (let first = 0; first < feed.count; first += LOCK_BATCH_ROWS) {
       run.session.evaluation.checkInterrupted();
       await run.session.evaluation.yieldIfDue?.();
       const warnings: (() => void)[] = [];
@@ -382,7 +382,7 @@ export class RowInserter {
       const batch: RowBatch = { evaluation, rows: [], warnings };
       let failure: { readonly error: unknown } | undefined;
       try {
-        for (let i = first; i < Math.min(feed.count, first + ROWS_AHEAD); i++) {
+        for (let i = first; i < Math.min(feed.count, first + LOCK_BATCH_ROWS); i++) {
           const added = this.#addToBatch(run, batch, feed, i);
           if (added !== undefined) await added;
         }
@@ -411,7 +411,7 @@ export class RowInserter {
     const { writer } = this.#changer;
     const rows = batch.map(({ row }) => row);
     // `isAbove` has to see every key, so the filter must not stop early.
-    const areAscending = rows.filter((row) => this.#isAboveAll(row)).length === rows.length;
+    const areAscending = rows.filter((row) => this.#hasHighestKey(row)).length === rows.length;
     const locked = areAscending ? rows.length : await writer.claimAhead(run.session, rows);
     for (const { row, warnings } of batch.slice(0, locked)) {
       reportAll(warnings);
@@ -431,7 +431,7 @@ export class RowInserter {
     }
   }
 
-  #isAboveAll({ handle }: NewRow): boolean {
+  #hasHighestKey({ handle }: NewRow): boolean {
     return this.#ascendingKeys?.isAbove(this.#changer.writer.codec.recordKey(handle)) === true;
   }
 
@@ -440,7 +440,7 @@ export class RowInserter {
   /** Builds a row. Returns undefined if IGNORE skips it. */
   #makeRow(
     run: InsertRun,
-    session: Evaluating,
+    session: HasEvaluation,
     items: readonly AssignedValue[],
     input: readonly Datum[] | undefined,
   ): ValueOrPromise<DraftRow | undefined> {
@@ -455,7 +455,7 @@ export class RowInserter {
 
   #addDefaults(
     run: InsertRun,
-    session: Evaluating,
+    session: HasEvaluation,
     values: Datum[],
     given: Datum | undefined,
     number: number,
@@ -466,12 +466,12 @@ export class RowInserter {
     else if (number === 1)
       for (const { offset, value } of this.#required) values[offset] = value(values, session.evaluation, 1);
     for (const { offset, value } of this.#computed) values[offset] = value(values, session.evaluation, number);
-    if (isTriggered) return this.#makeTriggered(run, values, given, number);
+    if (isTriggered) return this.#makeRowWithTriggers(run, values, given, number);
     return this.#finishRow(run, session, values, given, number);
   }
 
   /** Runs the BEFORE INSERT triggers. They see 0 for an id that has not been generated yet. */
-  #makeTriggered(
+  #makeRowWithTriggers(
     run: InsertRun,
     values: Datum[],
     given: Datum | undefined,
@@ -499,7 +499,7 @@ export class RowInserter {
 
   #finishRow(
     run: InsertRun,
-    session: Evaluating,
+    session: HasEvaluation,
     values: Datum[],
     given: Datum | undefined,
     number: number,
@@ -515,7 +515,7 @@ export class RowInserter {
     return { values, givenId: given };
   }
 
-  #complete(session: Evaluating, values: Datum[], number: number): void {
+  #complete(session: HasEvaluation, values: Datum[], number: number): void {
     if (this.#isSupplied === undefined) this.#changer.complete(session, values, number);
     else finishCopiedRow(this.#changer.rules, values, this.#isSupplied, session.evaluation, number);
   }
@@ -527,7 +527,7 @@ export class RowInserter {
 
   /** Assigns the given values. Returns the value given to the AUTO_INCREMENT column. */
   #fill(
-    session: Evaluating,
+    session: HasEvaluation,
     values: Datum[],
     items: readonly AssignedValue[],
     input: readonly Datum[],
@@ -567,7 +567,7 @@ export class RowInserter {
   }
 
   #assign(
-    { evaluation }: Evaluating,
+    { evaluation }: HasEvaluation,
     values: Datum[],
     offset: number,
     item: AssignedValue,
@@ -596,14 +596,14 @@ export class RowInserter {
   #encode(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
     const { table } = this.#bound;
     const encode = (rowId: bigint): NewRow | undefined =>
-      this.#place(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
+      this.#encodeInPartition(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
     if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
     const rowId = this.#catalog.ids.allocate(this.#rowIdKey);
     return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
   }
 
   /** Encodes the row. Returns undefined if it fits no partition and IGNORE skips it. */
-  #place(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
+  #encodeInPartition(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
     const { session } = run;
     try {
       return this.#changer.writer.encode(session, { handle: this.#changer.handleOf(session, values, rowId), values });
@@ -626,24 +626,24 @@ export class RowInserter {
   #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     if (run.claimsAtCommit) {
       this.#changer.writer.putUnclaimed(run.session, row);
-      return this.#added(run);
+      return this.#countInserted(run);
     }
-    if (this.#isAboveAll(row)) {
-      return chain(this.#changer.insertClaimed(run.session, row), () => this.#added(run));
+    if (this.#hasHighestKey(row)) {
+      return chain(this.#changer.insertClaimed(run.session, row), () => this.#countInserted(run));
     }
-    if (this.#handlesDuplicates()) return this.#writeOver(run, row, input);
+    if (this.#handlesDuplicates()) return this.#writeHandlingDuplicates(run, row, input);
     const pending = this.#changer.insert(run.session, row);
-    return isPromise(pending) ? pending.then(() => this.#added(run)) : this.#added(run);
+    return isPromise(pending) ? pending.then(() => this.#countInserted(run)) : this.#countInserted(run);
   }
 
-  #added(run: InsertRun): void {
+  #countInserted(run: InsertRun): void {
     run.copied++;
     run.added++;
     run.ids.kept();
   }
 
   /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
-  async #writeOver(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
+  async #writeHandlingDuplicates(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
     const { session } = run;
     const { ignore, replace } = this.#bound;
     let mark = ignore ? session.transaction.checkpoint() : undefined;
@@ -658,7 +658,7 @@ export class RowInserter {
       const [first] = conflicts;
       if (first === undefined) {
         await this.#changer.insertClaimed(session, row);
-        this.#added(run);
+        this.#countInserted(run);
       } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input, afterTriggers);
       else if (replace) await this.#replaceExisting(run, conflicts, row);
       else throw first.error();
@@ -697,7 +697,7 @@ export class RowInserter {
     await this.#changer.insertClaimed(session, row);
     run.deleted += deleted;
     run.added -= deleted;
-    this.#added(run);
+    this.#countInserted(run);
   }
 
   async #updateExisting(

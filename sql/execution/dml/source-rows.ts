@@ -21,9 +21,9 @@ import { partitionFunction } from '../../schema/partition/partition-function.ts'
 export type Row = Datum[];
 
 /** Smaller batches skip the check for yielding, which reads the clock. */
-const MIN_ROWS_FOR_PAUSE = 16;
-const MIN_GATHERED_ROWS = 128;
-const MAX_GATHERED_BYTES = 1 << 20;
+const MIN_ROWS_TO_YIELD = 16;
+const MIN_COALESCED_ROWS = 128;
+const MAX_COALESCED_BYTES = 1 << 20;
 
 /**
  * Passes each batch of `operator` to `take`, which may retain it, and waits for `take` before reading the next. It
@@ -36,13 +36,13 @@ export function eachBatch(
 ): ValueOrPromise<void> {
   try {
     const opened = operator.open();
-    if (isPromise(opened)) return eachLater(operator, evaluation, take, opened);
+    if (isPromise(opened)) return eachBatchAsync(operator, evaluation, take, opened);
     for (;;) {
       const batch = operator.next();
-      if (isPromise(batch)) return eachLater(operator, evaluation, take, batch);
+      if (isPromise(batch)) return eachBatchAsync(operator, evaluation, take, batch);
       if (batch === null) break;
-      const pending = take(batch) ?? pauseAfter(batch, evaluation);
-      if (pending !== undefined) return eachLater(operator, evaluation, take, pending);
+      const pending = take(batch) ?? yieldAfter(batch, evaluation);
+      if (pending !== undefined) return eachBatchAsync(operator, evaluation, take, pending);
     }
   } catch (error) {
     return chain(operator.close(), () => {
@@ -52,7 +52,7 @@ export function eachBatch(
   return operator.close();
 }
 
-async function eachLater(
+async function eachBatchAsync(
   operator: Operator,
   evaluation: EvaluationContext,
   take: (batch: Batch) => ValueOrPromise<void>,
@@ -64,7 +64,7 @@ async function eachLater(
       batch = batch === undefined ? await operator.next() : batch;
       if (batch === null) return;
       await take(batch);
-      await pauseAfter(batch, evaluation);
+      await yieldAfter(batch, evaluation);
       batch = undefined;
     }
   } finally {
@@ -72,8 +72,8 @@ async function eachLater(
   }
 }
 
-function pauseAfter(batch: Batch, evaluation: EvaluationContext): Promise<void> | undefined {
-  return batch.length < MIN_ROWS_FOR_PAUSE ? undefined : evaluation.yieldIfDue?.();
+function yieldAfter(batch: Batch, evaluation: EvaluationContext): Promise<void> | undefined {
+  return batch.length < MIN_ROWS_TO_YIELD ? undefined : evaluation.yieldIfDue?.();
 }
 
 /** Buffers all rows and then calls `use`, which may read them more than once. */
@@ -109,7 +109,7 @@ async function closeAfter<T>(held: SpillableRowBuffer, done: Promise<T>): Promis
 export function allRows(operator: Operator, evaluation: EvaluationContext): ValueOrPromise<Row[]> {
   const all: Row[] = [];
   const done = eachBatch(operator, evaluation, (batch) => {
-    if (batch.length >= MIN_ROWS_FOR_PAUSE) evaluation.memory.consume(batchBytes(batch));
+    if (batch.length >= MIN_ROWS_TO_YIELD) evaluation.memory.consume(batchBytes(batch));
     for (const row of rowsOf(batch)) all.push(row);
   });
   return chain(done, () => all);
@@ -130,7 +130,7 @@ export class RowCoalescer {
   add(batch: Batch): ValueOrPromise<void> {
     this.#bytes += batchBytes(batch);
     for (const row of rowsOf(batch)) this.#rows.push(row);
-    if (this.#rows.length >= MIN_GATHERED_ROWS || this.#bytes >= MAX_GATHERED_BYTES) return this.end();
+    if (this.#rows.length >= MIN_COALESCED_ROWS || this.#bytes >= MAX_COALESCED_BYTES) return this.end();
   }
 
   end(): ValueOrPromise<void> {

@@ -5,7 +5,7 @@
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, countWarnings, type Datum, ignoring, mayTakeLong, SqlError } from '../../../engine/index.ts';
+import { type Batch, countWarnings, type Datum, mayTakeLong, SqlError, withIgnore } from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { positionsOf } from '../../planning/optimizer/resolve.ts';
@@ -55,11 +55,11 @@ export class UpdatePlan {
   readonly #rowSubqueries: RowSubqueries;
   readonly #targets: readonly Target[];
   /** There are several assignments, and later ones must see the first table's new values. */
-  readonly #showsChanges: boolean;
-  readonly #isNamedTwice: boolean;
+  readonly #exposesNewValues: boolean;
+  readonly #hasRepeatedTable: boolean;
   /** The change of a row involves no other row. */
-  readonly #needsOnlyRows: boolean;
-  readonly #isSlow: boolean;
+  readonly #hasIndependentRows: boolean;
+  readonly #hasExpensiveCall: boolean;
   /** A batch may be changed before the next is read, provided that there are no triggers or cascades. */
   readonly #changesWhileReading: boolean;
 
@@ -77,12 +77,12 @@ export class UpdatePlan {
       return { rows: new TargetRows(target, bound.targets, changers), assignments, assigned };
     });
     const [first, ...others] = bound.targets;
-    this.#isNamedTwice = others.some(({ table }) => table.id === first?.table.id);
-    this.#isSlow = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
-    this.#showsChanges = bound.assignments.length > 1 && !this.#isNamedTwice;
-    this.#needsOnlyRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
+    this.#hasRepeatedTable = others.some(({ table }) => table.id === first?.table.id);
+    this.#hasExpensiveCall = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
+    this.#exposesNewValues = bound.assignments.length > 1 && !this.#hasRepeatedTable;
+    this.#hasIndependentRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
     // See `openExecution`.
-    const readsByKeyLocks = this.#needsOnlyRows && locksOneRow(bound.plan);
+    const readsByKeyLocks = this.#hasIndependentRows && locksOneRow(bound.plan);
     this.#open = writeOpener(bound.plan.slotCount, initial, countReads(bound.plan), bound.plan.plan, readsByKeyLocks);
     const [target] = this.#targets;
     this.#changesWhileReading =
@@ -94,7 +94,7 @@ export class UpdatePlan {
   }
 
   #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
-    const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+    const base = this.#bound.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const { evaluation, count } = countWarnings(base);
     const session = new WriteSession(statement, evaluation, locksOf(context));
     for (const { rows, assigned } of this.#targets) if (assigned.size > 0) session.gives(rows.changer.table, assigned);
@@ -140,13 +140,13 @@ export class UpdatePlan {
     for (let t = 0; t < this.#targets.length; t++) {
       for (let i = -1; i < rows.length; i++) {
         const pending = this.#step(run, rows, t, i);
-        if (pending !== undefined) return this.#updateLater(run, rows, t, i, pending);
+        if (pending !== undefined) return this.#updateRestAsync(run, rows, t, i, pending);
       }
     }
     run.before += rows.length;
   }
 
-  async #updateLater(
+  async #updateRestAsync(
     run: UpdateRun,
     rows: readonly Row[],
     target: number,
@@ -215,7 +215,7 @@ export class UpdatePlan {
     const target = this.#targets[t] as Target;
     if (i < 0) {
       if (t > 0) run.seen.clear();
-      if (this.#needsOnlyRows) return undefined;
+      if (this.#hasIndependentRows) return undefined;
       const locked = target.rows.changer.rowsAreLocked(run.session);
       return isPromise(locked) ? locked : undefined;
     }
@@ -223,11 +223,11 @@ export class UpdatePlan {
     if (isPromise(changed)) {
       return changed.then((isChanged) => {
         if (isChanged) run.changed++;
-        return run.session.pause(this.#isSlow);
+        return run.session.pause(this.#hasExpensiveCall);
       });
     }
     if (changed) run.changed++;
-    return run.session.pause(this.#isSlow);
+    return run.session.pause(this.#hasExpensiveCall);
   }
 
   #updateOne(run: UpdateRun, target: Target, input: Row, number: number): ValueOrPromise<boolean> {
@@ -254,7 +254,7 @@ export class UpdatePlan {
   }
 
   #isSeenByOthers(target: Target): boolean {
-    return this.#targets.length > 1 && target === this.#targets[0] && !this.#isNamedTwice;
+    return this.#targets.length > 1 && target === this.#targets[0] && !this.#hasRepeatedTable;
   }
 
   /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back, but not its BEFORE triggers. */
@@ -294,7 +294,7 @@ export class UpdatePlan {
     const { evaluation } = session;
     const { assignments, assigned } = target;
     const { changer } = target.rows;
-    const seen = this.#showsChanges && target === this.#targets[0] ? input.slice() : input;
+    const seen = this.#exposesNewValues && target === this.#targets[0] ? input.slice() : input;
     const assignOne = ({ offset, position, value, assign }: Assignment): void => {
       const given = value?.(seen, evaluation) ?? null;
       const next =

@@ -42,16 +42,16 @@ function onlyAccess(plan: PhysicalPlan): PhysicalScan | PhysicalPointGet | undef
 }
 
 /** Returns the number of pairs to fetch from a range of `scan`, which is the end of `plan`. */
-function pairsWanted(plan: PhysicalPlan, scan: PhysicalScan): number {
-  if (plan.kind === 'project') return pairsWanted(plan.child, scan);
+function pairsToPrefetch(plan: PhysicalPlan, scan: PhysicalScan): number {
+  if (plan.kind === 'project') return pairsToPrefetch(plan.child, scan);
   const isExact = plan.kind === 'limit' && plan.offset === undefined && scan.conditions.length === 0;
   if (!isExact || plan.count.kind !== 'constant') return PAIRS_PER_RANGE;
   return Math.max(1, Math.min(PAIRS_PER_RANGE, Number(plan.count.value)));
 }
 
 /** Returns whether `plan` reads its scan to the end. */
-function readsWhole(plan: PhysicalPlan): boolean {
-  return plan.kind === 'scan' || ((plan.kind === 'project' || plan.kind === 'filter') && readsWhole(plan.child));
+function readsAllInput(plan: PhysicalPlan): boolean {
+  return plan.kind === 'scan' || ((plan.kind === 'project' || plan.kind === 'filter') && readsAllInput(plan.child));
 }
 
 /** `takesAll` means that the consumer is expected to take all rows. */
@@ -63,12 +63,12 @@ export function compileApplyPrefetch(
   const scan = isPredictable && plan.placement?.guard === undefined ? onlyAccess(plan.right) : undefined;
   if (scan === undefined || pastReaderOf(scan.table) !== undefined) return undefined;
   if (scan.kind === 'point-get') return compilePointPrefetch(plan, scan, takesAll);
-  const limit = pairsWanted(plan.right, scan);
+  const limit = pairsToPrefetch(plan.right, scan);
   const locksAll =
     takesAll &&
     plan.mode.kind === 'join' &&
     plan.placement === undefined &&
-    readsWhole(plan.right) &&
+    readsAllInput(plan.right) &&
     !hasWholeKeys(scan);
   let compiled: RangeFunction | undefined;
 

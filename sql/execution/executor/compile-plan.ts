@@ -47,11 +47,11 @@ import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
 import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
 import { compileCountedRows } from './counted-rows.ts';
-import { atTimeOf, type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
+import { type ExecutionContext, type OperatorFactory, withEvaluation, withTableSnapshot } from './execution-context.ts';
 import { Expand } from './expand-operator.ts';
-import { callsLong, pacedFor } from './expensive-calls.ts';
+import { hasExpensiveCall, yieldingIfExpensive } from './expensive-calls.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
-import type { OperatorWatch } from './instrumented-operator.ts';
+import type { OperatorProfiler } from './instrumented-operator.ts';
 import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
 import { MaxOneRow } from './max-one-row.ts';
 import { hashJoin } from './outer-first-join.ts';
@@ -66,10 +66,10 @@ import { compileWindow } from './window-operator.ts';
 
 const NO_ROW: readonly never[] = [];
 
-let watch: OperatorWatch | undefined;
+let watch: OperatorProfiler | undefined;
 
 /** Instruments all plans compiled inside `compile`, for EXPLAIN ANALYZE. Other plans have no overhead. */
-export function compileWatched<T>(watched: OperatorWatch | undefined, compile: () => T): T {
+export function compileInstrumented<T>(watched: OperatorProfiler | undefined, compile: () => T): T {
   const before = watch;
   watch = watched;
   try {
@@ -80,7 +80,7 @@ export function compileWatched<T>(watched: OperatorWatch | undefined, compile: (
 }
 
 /** Returns the instrumentation in effect, for alternative compilers. */
-export function currentWatch(): OperatorWatch | undefined {
+export function currentProfiler(): OperatorProfiler | undefined {
   return watch;
 }
 
@@ -113,11 +113,11 @@ export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory
 function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFactory {
   switch (plan.kind) {
     case 'point-get':
-      return atTimeOf(plan.table, compilePointGet(plan));
+      return withTableSnapshot(plan.table, compilePointGet(plan));
     case 'scan':
-      return atTimeOf(plan.table, compileScan(plan, goal));
+      return withTableSnapshot(plan.table, compileScan(plan, goal));
     case 'reader':
-      return atTimeOf(plan.scan.table, compileReader(plan));
+      return withTableSnapshot(plan.scan.table, compileReader(plan));
     case 'virtual-scan':
       return compileVirtualScan(plan);
     case 'values': {
@@ -141,10 +141,10 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return (context) => new StoredCallOperator(output, plan.program, args, context);
     }
     case 'text-search':
-      return atTimeOf(plan.table, compileTextSearch(plan));
+      return withTableSnapshot(plan.table, compileTextSearch(plan));
     case 'filter': {
       if (plan.isConstant === true) return compileConstantFilter(plan, compilePlan(plan.child, goal));
-      const child = pacedFor(plan, compilePlan(plan.child, goal));
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child, goal));
       const predicate = compileConjunction(plan.conditions);
       if (!predicate.sequential) {
         return (context) => new Filter(child(context), predicate, context.evaluation);
@@ -152,7 +152,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return (context) => new Filter(new RowByRow(child(context)), predicate, context.evaluation);
     }
     case 'project': {
-      const child = pacedFor(plan, compilePlan(plan.child, goal));
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child, goal));
       const expressions = plan.expressions.map(compileExpression);
       return (context) => new Projection(child(context), expressions, context.evaluation);
     }
@@ -160,11 +160,16 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'loop-join':
       return compileJoin(plan, goal);
     case 'index-join':
-      return compileIndexJoin(plan, pacedFor(plan, compilePlan(plan.left, goal)), compilePlan(plan.right), goal);
+      return compileIndexJoin(
+        plan,
+        yieldingIfExpensive(plan, compilePlan(plan.left, goal)),
+        compilePlan(plan.right),
+        goal,
+      );
     case 'apply':
       return compileApply(plan, goal);
     case 'aggregate': {
-      const child = pacedFor(plan, compilePlan(plan.child));
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child));
       const groupBy = plan.groupBy.map(compileExpression);
       const aggregates = plan.aggregates.map(({ descriptor }) => compileAggregate(descriptor));
       if (plan.isOrdered === true) {
@@ -172,10 +177,10 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       }
       const hashed: OperatorFactory = (context) =>
         new HashAggregation(child(context), groupBy, aggregates, context.evaluation);
-      return mayLeaveOut(plan.child) ? compileCountedRows(plan, hashed) : hashed;
+      return maySkipRows(plan.child) ? compileCountedRows(plan, hashed) : hashed;
     }
     case 'expand': {
-      const child = pacedFor(plan, compilePlan(plan.child));
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child));
       const groups = plan.groups.map(compileExpression);
       const output = typesOf(plan);
       return (context) => new Expand(child(context), { groups, sets: plan.sets }, output, context.evaluation);
@@ -183,7 +188,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'window':
       return compileWindow(plan, compilePlan(plan.child));
     case 'sort': {
-      const child = pacedFor(plan, compilePlan(plan.child));
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child));
       const items = sortItems(plan.items);
       return (context) => new Sort(child(context), items, context.evaluation);
     }
@@ -192,16 +197,17 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
       const column = items[0]?.expression.plainColumn;
-      if (column !== undefined && found !== 'all' && !callsLong(plan) && mayLeaveOut(plan.child)) {
+      if (column !== undefined && found !== 'all' && !hasExpensiveCall(plan) && maySkipRows(plan.child)) {
         const scan = compileScan(plan.child, undefined, column);
         return (context) => {
           const bound = new RowBound();
           const rows = scan(context, bound);
-          return new TopN(rows, items, range(context), context.evaluation, foundBy(context, found), bound);
+          return new TopN(rows, items, range(context), context.evaluation, foundRowsReporter(context, found), bound);
         };
       }
-      const child = pacedFor(plan, compilePlan(plan.child));
-      return (context) => new TopN(child(context), items, range(context), context.evaluation, foundBy(context, found));
+      const child = yieldingIfExpensive(plan, compilePlan(plan.child));
+      return (context) =>
+        new TopN(child(context), items, range(context), context.evaluation, foundRowsReporter(context, found));
     }
     case 'limit': {
       const range = compileLimit(plan.count, plan.offset);
@@ -211,7 +217,8 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
         return count + offset;
       };
       const child = compilePlan(plan.child, found === 'all' ? undefined : taken);
-      return (context) => new Limit(child(context), range(context), context.evaluation, foundBy(context, found));
+      return (context) =>
+        new Limit(child(context), range(context), context.evaluation, foundRowsReporter(context, found));
     }
     case 'distinct': {
       const child = compilePlan(plan.child);
@@ -236,7 +243,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
  * Returns whether the scan may skip rows as an optimization. Locking scans and EXPLAIN ANALYZE must see every matching
  * row, and a table of the past is not served by the statement's reader.
  */
-function mayLeaveOut(plan: PhysicalPlan): plan is PhysicalScan {
+function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
   return plan.kind === 'scan' && plan.lock === undefined && watch === undefined && !pastReaderOf(plan.table);
 }
 
@@ -267,15 +274,15 @@ function rowNumber(value: Datum): number {
   return rows;
 }
 
-function foundBy({ statement }: ExecutionContext, found: FoundRowsOf | undefined): FoundRows | undefined {
+function foundRowsReporter({ statement }: ExecutionContext, found: FoundRowsOf | undefined): FoundRows | undefined {
   return found && { countsAll: found === 'all', note: (rows) => statement.noteFoundRows(rows) };
 }
 
 /* ------------------------------------------------------------------ joins */
 
 function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, goal: RowGoal | undefined): OperatorFactory {
-  const left = pacedFor(plan, compilePlan(plan.left, goal));
-  const right = pacedFor(plan, compilePlan(plan.right));
+  const left = yieldingIfExpensive(plan, compilePlan(plan.left, goal));
+  const right = yieldingIfExpensive(plan, compilePlan(plan.right));
   const options = compileJoinOptions(plan);
   const isLeftOuter =
     plan.type !== 'inner' || (plan.left.estimatedRows <= plan.right.estimatedRows && plan.right.kind !== 'point-get');
@@ -285,8 +292,8 @@ function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, goal: RowGoal | 
 }
 
 function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorFactory {
-  const left = pacedFor(plan, compilePlan(plan.left, goal));
-  const inner = pacedFor(plan, compilePlan(plan.right, plan.mode.kind === 'join' ? goal : undefined));
+  const left = yieldingIfExpensive(plan, compilePlan(plan.left, goal));
+  const inner = yieldingIfExpensive(plan, compilePlan(plan.right, plan.mode.kind === 'join' ? goal : undefined));
   if (plan.keys !== undefined) {
     const options = compileMarkOptions(plan.keys);
     return (context) => hashJoin(left(context), inner(context), options, context, true);

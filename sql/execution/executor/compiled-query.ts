@@ -20,8 +20,8 @@ import { type CompiledInitialSubquery, compileInitial, evaluateInitial } from '.
 
 export class CompiledQuery {
   readonly #output: readonly FieldType[];
-  readonly #make: OperatorFactory;
-  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #createOperator: OperatorFactory;
+  readonly #initialSubqueries: readonly CompiledInitialSubquery[];
   readonly #slotCount: number;
   readonly #access: RowAccess;
   readonly #tableReads: number;
@@ -30,8 +30,8 @@ export class CompiledQuery {
 
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
     this.#output = plan.columns.map((column) => column.type);
-    this.#make = compilePlan(plan);
-    this.#initial = compileInitial(initial);
+    this.#createOperator = compilePlan(plan);
+    this.#initialSubqueries = compileInitial(initial);
     this.#slotCount = slotCount;
     this.#access = access;
     this.#tableReads = access === 'read' && !readsTables ? 0 : countReads({ plan, initial });
@@ -42,17 +42,17 @@ export class CompiledQuery {
   open(statement: StatementContext): ValueOrPromise<Operator> {
     const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads, this.#readsByKeyLocks);
     return chain(opened, (context) => {
-      if (this.#initial.length === 0) return this.#make(context);
-      return new WithInitial(this.#initial, this.#make, context, this.#output);
+      if (this.#initialSubqueries.length === 0) return this.#createOperator(context);
+      return new InitialSubqueriesOperator(this.#initialSubqueries, this.#createOperator, context, this.#output);
     });
   }
 }
 
 /** Evaluates the initial subqueries when it is opened, and then delegates to the plan's operator. */
-class WithInitial implements Operator {
+class InitialSubqueriesOperator implements Operator {
   readonly output: readonly FieldType[];
-  readonly #initial: readonly CompiledInitialSubquery[];
-  readonly #make: OperatorFactory;
+  readonly #initialSubqueries: readonly CompiledInitialSubquery[];
+  readonly #createOperator: OperatorFactory;
   readonly #context: ExecutionContext;
   #inner: Operator | undefined;
 
@@ -63,14 +63,14 @@ class WithInitial implements Operator {
     output: readonly FieldType[],
   ) {
     this.output = output;
-    this.#initial = initial;
-    this.#make = make;
+    this.#initialSubqueries = initial;
+    this.#createOperator = make;
     this.#context = context;
   }
 
   async open(): Promise<void> {
-    await evaluateInitial(this.#initial, this.#context);
-    this.#inner = this.#make(this.#context);
+    await evaluateInitial(this.#initialSubqueries, this.#context);
+    this.#inner = this.#createOperator(this.#context);
     await this.#inner.open();
   }
 

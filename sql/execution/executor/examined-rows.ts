@@ -4,14 +4,14 @@ import { bytesOfPairs, type KvPair } from '../../../base/index.ts';
 import { bytesOfPacked, type PackedRows } from '../../../engine/index.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 
-type Examining = Pick<StatementContext, 'rowsExamined' | 'bytesExamined'>;
+type ExaminedCounters = Pick<StatementContext, 'rowsExamined' | 'bytesExamined'>;
 
-export function countPairs(statement: Examining, pairs: readonly KvPair[]): void {
+export function countPairs(statement: ExaminedCounters, pairs: readonly KvPair[]): void {
   statement.rowsExamined += pairs.length;
   statement.bytesExamined += bytesOfPairs(pairs);
 }
 
-export function countPacked(statement: Examining, rows: Pick<PackedRows, 'count' | 'places'>): void {
+export function countPacked(statement: ExaminedCounters, rows: Pick<PackedRows, 'count' | 'places'>): void {
   statement.rowsExamined += rows.count;
   statement.bytesExamined += bytesOfPacked(rows);
 }

@@ -81,9 +81,9 @@ class Execution implements ExecutionContext {
   readonly reader: Reader;
   readonly locks: StatementLocks | undefined;
   /** The parent context that owns the maps, if this context is derived from another. */
-  readonly #whole: ExecutionContext | undefined;
+  readonly #parent: ExecutionContext | undefined;
   #spools: Map<CteDefinition, Spool> | undefined;
-  #working: Map<CteDefinition, () => Operator> | undefined;
+  #cteWorkingTables: Map<CteDefinition, () => Operator> | undefined;
   #givenRanges: Map<number, readonly KeyRange[]> | undefined;
   #joinFilters: Map<object, readonly JoinFilter[]> | undefined;
 
@@ -97,29 +97,29 @@ class Execution implements ExecutionContext {
     this.statement = statement;
     this.evaluation = evaluation;
     this.parameters = whole?.parameters ?? (evaluation.parameters as Datum[]);
-    this.#whole = whole;
+    this.#parent = whole;
     this.reader = reader;
     this.locks = locks;
   }
 
   get spools(): Map<CteDefinition, Spool> {
-    this.#spools ??= this.#whole?.spools ?? new Map();
+    this.#spools ??= this.#parent?.spools ?? new Map();
     return this.#spools;
   }
 
   get givenRanges(): Map<number, readonly KeyRange[]> {
-    this.#givenRanges ??= this.#whole?.givenRanges ?? new Map();
+    this.#givenRanges ??= this.#parent?.givenRanges ?? new Map();
     return this.#givenRanges;
   }
 
   get joinFilters(): Map<object, readonly JoinFilter[]> {
-    this.#joinFilters ??= this.#whole?.joinFilters ?? new Map();
+    this.#joinFilters ??= this.#parent?.joinFilters ?? new Map();
     return this.#joinFilters;
   }
 
   get working(): Map<CteDefinition, () => Operator> {
-    this.#working ??= this.#whole?.working ?? new Map();
-    return this.#working;
+    this.#cteWorkingTables ??= this.#parent?.working ?? new Map();
+    return this.#cteWorkingTables;
   }
 }
 
@@ -129,7 +129,7 @@ export function withEvaluation(context: ExecutionContext, evaluation: Evaluation
 }
 
 /** Makes an operator on `table` read the table's own snapshot, without locks, if it is a table of the past. */
-export function atTimeOf(table: TableInfo, factory: OperatorFactory): OperatorFactory {
+export function withTableSnapshot(table: TableInfo, factory: OperatorFactory): OperatorFactory {
   const reader = pastReaderOf(table);
   if (reader === undefined) return factory;
   return (context) => factory(new Execution(context.statement, context.evaluation, reader, undefined, context));

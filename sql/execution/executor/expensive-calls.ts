@@ -3,29 +3,29 @@
  * smaller batches, so that the statement can yield to the event loop more often (`Pace`).
  */
 
-import { type Expression, mayTakeLong, Paced } from '../../../engine/index.ts';
+import { type Expression, mayTakeLong, TimeSlicedOperator } from '../../../engine/index.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { aggregationExpressions } from '../../planning/plan/plan-walk.ts';
 import type { OperatorFactory } from './execution-context.ts';
 
 /** `input` is one of the inputs of `plan`. */
-export function pacedFor(plan: PhysicalPlan, input: OperatorFactory): OperatorFactory {
-  return callsLong(plan) ? paced(input) : input;
+export function yieldingIfExpensive(plan: PhysicalPlan, input: OperatorFactory): OperatorFactory {
+  return hasExpensiveCall(plan) ? withYielding(input) : input;
 }
 
-export function paced(input: OperatorFactory): OperatorFactory {
-  return (context) => new Paced(input(context), context.evaluation);
+export function withYielding(input: OperatorFactory): OperatorFactory {
+  return (context) => new TimeSlicedOperator(input(context), context.evaluation);
 }
 
-export function callsLong(plan: PhysicalPlan): boolean {
-  return computedOfInput(plan).some(mayTakeLong);
+export function hasExpensiveCall(plan: PhysicalPlan): boolean {
+  return inputExpressions(plan).some(mayTakeLong);
 }
 
 /**
  * Returns the expressions that a node evaluates on each input batch. Windows and the conditions of scans and joins pace
  * themselves.
  */
-function computedOfInput(plan: PhysicalPlan): readonly Expression[] {
+function inputExpressions(plan: PhysicalPlan): readonly Expression[] {
   switch (plan.kind) {
     case 'filter':
       return plan.conditions;

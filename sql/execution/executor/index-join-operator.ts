@@ -21,7 +21,7 @@ import {
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { callsLong } from './expensive-calls.ts';
+import { hasExpensiveCall } from './expensive-calls.ts';
 import { compileJoinOptions } from './join-options.ts';
 import { endsLater, unionOfRanges } from './key-limits.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
@@ -29,8 +29,8 @@ import { OneBatch } from './one-batch.ts';
 import { rowLocks } from './scan-locker.ts';
 import type { RowGoal } from './scan-operator.ts';
 
-const MAX_TOGETHER = 1024;
-const GROWTH = 4;
+const MAX_OUTER_BATCH_ROWS = 1024;
+const BATCH_GROWTH_FACTOR = 4;
 
 /** The state that all executions of one join share. */
 interface CompiledIndexJoin {
@@ -56,7 +56,7 @@ export function compileIndexJoin(
   const options = compileJoinOptions(plan);
   // Reading ahead under a LIMIT would lock rows that the statement does not return.
   const locksUnderLimit = goal !== undefined && rowLocks(plan.left).length > 0;
-  const maxTogether = callsLong(plan) || locksUnderLimit || plan.keepsOrder === true ? 1 : MAX_TOGETHER;
+  const maxTogether = hasExpensiveCall(plan) || locksUnderLimit || plan.keepsOrder === true ? 1 : MAX_OUTER_BATCH_ROWS;
   const compiled = { plan, options, left, right, ranges: compileRanges(scan), maxTogether, output };
   return (context) => new IndexJoin(compiled, context);
 }
@@ -80,7 +80,7 @@ class IndexJoin implements Operator {
   readonly #repeated: Batch[] = [];
   #isAtEnd = false;
   /** The target batch size. It starts small, in case the consumer needs only a few rows. */
-  #wanted = 1;
+  #outerBatchRows = 1;
 
   constructor(join: CompiledIndexJoin, context: ExecutionContext) {
     this.#join = join;
@@ -129,8 +129,8 @@ class IndexJoin implements Operator {
   async #nextLeft(): Promise<Batch | null> {
     const first = this.#isAtEnd ? null : await this.#left.next();
     if (first === null) return null;
-    const wanted = this.#wanted;
-    this.#wanted = Math.min(this.#join.maxTogether, GROWTH * Math.max(wanted, first.length));
+    const wanted = this.#outerBatchRows;
+    this.#outerBatchRows = Math.min(this.#join.maxTogether, BATCH_GROWTH_FACTOR * Math.max(wanted, first.length));
     if (first.length >= wanted) return first;
     const rows = new RowStore(this.#left.output);
     for (let batch: Batch | null = first; batch !== null; batch = await this.#left.next()) {

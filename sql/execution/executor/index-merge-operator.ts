@@ -40,13 +40,13 @@ import { ScanLocker } from './scan-locker.ts';
  * A number for `givenRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
  * soon as they are set.
  */
-export const GIVEN_BY_FINDER = -1;
+export const MERGE_RANGES_SLOT = -1;
 /** If the indexes yield more records than this, the whole table is scanned. */
-const MAX_FOUND = 50_000;
+const MAX_MATCHED_ROWS = 50_000;
 const PAGE_ENTRIES = 128;
 
 /** Ranges of the entries of an index, or of records. */
-interface Sought {
+interface IndexRanges {
   readonly index: IndexInfo | undefined;
   readonly ranges: readonly KeyRange[];
   /** Returns false for an entry whose row cannot match. */
@@ -54,7 +54,7 @@ interface Sought {
 }
 
 /** Returns undefined if no index can narrow down the records. */
-type Seeker = (context: ExecutionContext) => ValueOrPromise<readonly Sought[] | undefined>;
+type Seeker = (context: ExecutionContext) => ValueOrPromise<readonly IndexRanges[] | undefined>;
 
 export function compileIndexMerge(
   plan: PhysicalScan,
@@ -69,7 +69,7 @@ export function compileIndexMerge(
     merged: undefined,
     ranges: everything,
   };
-  const scan = compile({ ...records, givenBy: GIVEN_BY_FINDER });
+  const scan = compile({ ...records, givenBy: MERGE_RANGES_SLOT });
   const allRecords = compileRanges(records);
   const seek = plan.merged === undefined ? seekerOf(plan) : mergeSeeker(plan, plan.merged);
   return (context) =>
@@ -89,7 +89,7 @@ function seekerOf(plan: PhysicalScan): Seeker {
 function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
   const seekers = merged.map((side) => seekerOf({ ...plan, ...side }));
   return async (context) => {
-    const all: Sought[] = [];
+    const all: IndexRanges[] = [];
     for (const seek of seekers) {
       const sought = await seek(context);
       if (sought === undefined) return undefined;
@@ -153,7 +153,7 @@ function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): See
     const all = elementsOf(document.root).map((node) => array.keyOf(node, evaluation.timeZone));
     const keys = new Set(needsAll ? all.filter((key) => key !== undefined).slice(0, 1) : all);
     const before = leading(evaluation);
-    if (keys.size === 0 || keys.has(undefined) || keys.size * before.length > MAX_FOUND) return undefined;
+    if (keys.size === 0 || keys.has(undefined) || keys.size * before.length > MAX_MATCHED_ROWS) return undefined;
     keys.delete(null);
     const starts = before.flatMap(({ start }) => [...keys].map((key) => (start + key) as Key));
     return [{ index: array.index, ranges: starts.map((start) => ({ start, end: prefixNextKey(start) })) }];
@@ -163,7 +163,7 @@ function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): See
 /** Returns the records as disjoint ranges in key order, or undefined if there are too many. */
 async function recordsOf(
   plan: PhysicalScan,
-  sought: readonly Sought[],
+  sought: readonly IndexRanges[],
   context: ExecutionContext,
 ): Promise<readonly KeyRange[] | undefined> {
   const { evaluation, statement } = context;
@@ -180,7 +180,7 @@ async function recordsOf(
           countPairs(statement, page);
           for (const { key, value } of keeps === undefined ? page : page.filter(keeps))
             keys.push(codec.recordKey(entries.decodeHandle(key, value)));
-          if (keys.length > MAX_FOUND) return undefined;
+          if (keys.length > MAX_MATCHED_ROWS) return undefined;
           await evaluation.yieldIfDue?.();
         }
       } finally {
@@ -205,7 +205,7 @@ class IndexMergeOperator extends ForwardingOperator {
 
   override async open(): Promise<void> {
     const ranges = await this.#find();
-    this.#context.givenRanges.set(GIVEN_BY_FINDER, ranges);
+    this.#context.givenRanges.set(MERGE_RANGES_SLOT, ranges);
     await this.input.open();
   }
 }

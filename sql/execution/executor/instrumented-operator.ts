@@ -29,9 +29,9 @@ export interface OperatorStatistics {
   reads?: { readonly hits: number; readonly misses: number; readonly bytes: number } | undefined;
 }
 
-export class OperatorWatch {
+export class OperatorProfiler {
   readonly #clock: () => number;
-  readonly #figures = new Map<PhysicalPlan, OperatorStatistics>();
+  readonly #statistics = new Map<PhysicalPlan, OperatorStatistics>();
 
   /** `clock` returns fractional milliseconds. */
   constructor(clock: () => number) {
@@ -39,11 +39,11 @@ export class OperatorWatch {
   }
 
   figuresOf(plan: PhysicalPlan): OperatorStatistics | undefined {
-    return this.#figures.get(plan);
+    return this.#statistics.get(plan);
   }
 
   watch(plan: PhysicalPlan, operator: Operator): Operator {
-    return new WatchedOperator(operator, this.countFor(plan), this.#clock);
+    return new InstrumentedOperator(operator, this.countFor(plan), this.#clock);
   }
 
   nowMs(): number {
@@ -52,24 +52,24 @@ export class OperatorWatch {
 
   /** Returns a node's statistics, which alternative executors update directly. */
   countFor(plan: PhysicalPlan): OperatorStatistics {
-    return memoized(this.#figures, plan, () => ({ loops: 0, rows: 0, firstMs: 0, totalMs: 0 }));
+    return memoized(this.#statistics, plan, () => ({ loops: 0, rows: 0, firstMs: 0, totalMs: 0 }));
   }
 }
 
-class WatchedOperator extends ForwardingOperator {
-  readonly #figures: OperatorStatistics;
+class InstrumentedOperator extends ForwardingOperator {
+  readonly #statistics: OperatorStatistics;
   readonly #clock: () => number;
   #spentMs = 0;
   #hasRows = false;
 
   constructor(operator: Operator, figures: OperatorStatistics, clock: () => number) {
     super(operator);
-    this.#figures = figures;
+    this.#statistics = figures;
     this.#clock = clock;
   }
 
   override open(): ValueOrPromise<void> {
-    this.#figures.loops++;
+    this.#statistics.loops++;
     this.#spentMs = 0;
     this.#hasRows = false;
     return this.#timed(this.input.open());
@@ -82,23 +82,23 @@ class WatchedOperator extends ForwardingOperator {
   }
 
   #count(batch: Batch | null, startMs: number): Batch | null {
-    this.#spend(startMs);
+    this.#addElapsed(startMs);
     if (!this.#hasRows) {
       this.#hasRows = true;
-      this.#figures.firstMs += this.#spentMs;
+      this.#statistics.firstMs += this.#spentMs;
     }
-    if (batch !== null) this.#figures.rows += batch.length;
+    if (batch !== null) this.#statistics.rows += batch.length;
     return batch;
   }
 
   #timed(done: ValueOrPromise<void>): ValueOrPromise<void> {
     const startMs = this.#clock();
-    return isPromise(done) ? done.then(() => this.#spend(startMs)) : this.#spend(startMs);
+    return isPromise(done) ? done.then(() => this.#addElapsed(startMs)) : this.#addElapsed(startMs);
   }
 
-  #spend(startMs: number): void {
+  #addElapsed(startMs: number): void {
     const spentMs = this.#clock() - startMs;
     this.#spentMs += spentMs;
-    this.#figures.totalMs += spentMs;
+    this.#statistics.totalMs += spentMs;
   }
 }

@@ -147,15 +147,16 @@ function compileLike(
   encodeIn: (zone: TimeZone) => (value: Datum) => string,
 ): IntervalFunction {
   const { descending, type } = part;
-  const hasLevels = type.class === 'string' && SEVERAL_LEVELS.test(type.collation.name);
+  const hasLevels = type.class === 'string' && MULTI_LEVEL_COLLATION.test(type.collation.name);
   return (context) => {
     const value = pattern.value(NO_ROW, context);
     if (value === null) return [];
-    const literal = typeof value === 'string' ? literalStart(value, mark) : bytesStart(value as Uint8Array, mark, type);
+    const literal =
+      typeof value === 'string' ? likeLiteralPrefix(value, mark) : likeBytesPrefix(value as Uint8Array, mark, type);
     const encoded = encodeIn(context.timeZone)(literal);
     const flag = descending ? invertBytes(encoded[0] as string) : (encoded[0] as string);
     const key = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
-    const start = hasLevels ? firstLevel(key) : key;
+    const start = hasLevels ? primaryWeights(key) : key;
     const next = prefixNextKey(start as Key);
     if (next === undefined) return range(descending ? '' : part.minimum, END);
     const from = flag + encodeBytes(start);
@@ -165,9 +166,9 @@ function compileLike(
 }
 
 /** In these collations, a sort key has all base letters first, then the accents, and then the cases. */
-const SEVERAL_LEVELS = /_0900_as_/;
+const MULTI_LEVEL_COLLATION = /_0900_as_/;
 
-function firstLevel(key: string): string {
+function primaryWeights(key: string): string {
   for (let at = 0; at < key.length; at += 2) if (key.startsWith('\0\0', at)) return key.slice(0, at);
   return key;
 }
@@ -176,13 +177,13 @@ function firstLevel(key: string): string {
  * Returns the literal prefix of a binary pattern. For a string column, a prefix that ends inside a character is
  * unusable.
  */
-function bytesStart(pattern: Uint8Array, mark: string, column: FieldType): Datum {
-  const start = Buffer.from(literalStart(Buffer.from(pattern).toString('latin1'), mark), 'latin1');
+function likeBytesPrefix(pattern: Uint8Array, mark: string, column: FieldType): Datum {
+  const start = Buffer.from(likeLiteralPrefix(Buffer.from(pattern).toString('latin1'), mark), 'latin1');
   return column.class === 'bytes' ? start : (column.charset.decode(start) ?? '');
 }
 
 /** Returns the characters before the first wildcard. */
-function literalStart(pattern: string, mark: string): string {
+function likeLiteralPrefix(pattern: string, mark: string): string {
   let text = '';
   for (let i = 0; i < pattern.length; i++) {
     if (pattern[i] === '%' || pattern[i] === '_') break;

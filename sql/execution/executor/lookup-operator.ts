@@ -31,10 +31,10 @@ import type { CompiledReader } from './reader-operator.ts';
 import { batchOf } from './table-access.ts';
 
 /** The initial and maximum number of entries in a group. */
-const FIRST_GROUP = 256;
-const MAX_GROUP = 2048;
+const FIRST_BATCH_ROWS = 256;
+const MAX_BATCH_ROWS = 2048;
 /** The maximum number of groups prefetched in addition to the current one. */
-const MAX_AHEAD = 3;
+const MAX_PREFETCHED_BATCHES = 3;
 
 type Handle = number | bigint;
 
@@ -50,11 +50,11 @@ export class LookupOperator implements Operator {
   #openDag: OpenDag | undefined;
   #entries: DagStream | undefined;
   /** The last group of entries requested. The next request is chained to it. */
-  #gathering: ValueOrPromise<readonly Handle[]> = [];
-  #groupSize = FIRST_GROUP;
+  #pendingHandles: ValueOrPromise<readonly Handle[]> = [];
+  #groupSize = FIRST_BATCH_ROWS;
   #isAtEnd = false;
-  readonly #ahead: ValueOrPromise<Group>[] = [];
-  #maxAhead = 0;
+  readonly #prefetched: ValueOrPromise<Group>[] = [];
+  #maxPrefetched = 0;
 
   constructor(reader: CompiledReader, lookup: PhysicalLookup, context: ExecutionContext) {
     this.#reader = reader;
@@ -73,9 +73,9 @@ export class LookupOperator implements Operator {
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       this.#context.evaluation.checkInterrupted();
-      const group = this.#ahead.shift() ?? this.#nextGroup();
+      const group = this.#prefetched.shift() ?? this.#nextGroup();
       if (isPromise(group)) {
-        this.#askAhead();
+        this.#prefetch();
         return group.then((late) => (this.#isEmpty(late) ? this.next() : late));
       }
       if (!this.#isEmpty(group)) return group;
@@ -84,24 +84,24 @@ export class LookupOperator implements Operator {
 
   /** Returns whether the group has no rows but is not the end. It also widens the prefetch window. */
   #isEmpty(group: Group): boolean {
-    this.#maxAhead = Math.min(MAX_AHEAD, this.#maxAhead * 2 + 1);
+    this.#maxPrefetched = Math.min(MAX_PREFETCHED_BATCHES, this.#maxPrefetched * 2 + 1);
     return group !== null && group.length === 0;
   }
 
-  #askAhead(): void {
-    while (this.#ahead.length < this.#maxAhead && !this.#isAtEnd) {
+  #prefetch(): void {
+    while (this.#prefetched.length < this.#maxPrefetched && !this.#isAtEnd) {
       const group = this.#nextGroup();
       // The error is reported when the group is awaited.
       if (isPromise(group)) group.catch(reportIfBug);
-      this.#ahead.push(group);
+      this.#prefetched.push(group);
     }
   }
 
   #nextGroup(): ValueOrPromise<Group> {
     const size = this.#groupSize;
-    this.#groupSize = Math.min(MAX_GROUP, size * 2);
-    this.#gathering = chain(this.#gathering, () => this.#gather([], size));
-    return chain(this.#gathering, (handles) => (handles.length === 0 ? null : this.#records(handles)));
+    this.#groupSize = Math.min(MAX_BATCH_ROWS, size * 2);
+    this.#pendingHandles = chain(this.#pendingHandles, () => this.#gather([], size));
+    return chain(this.#pendingHandles, (handles) => (handles.length === 0 ? null : this.#records(handles)));
   }
 
   /** Collects the handles of about `size` entries. */
@@ -147,7 +147,7 @@ export class LookupOperator implements Operator {
 
   close(): ValueOrPromise<void> {
     this.#isAtEnd = true;
-    this.#ahead.length = 0;
+    this.#prefetched.length = 0;
     return this.#entries?.close();
   }
 }

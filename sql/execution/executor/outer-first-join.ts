@@ -18,7 +18,7 @@ export function hashJoin(
 ): Operator {
   if (locks === undefined || !isLeftOuter) return new HashJoin(left, right, options, evaluation);
   const outer = new ReadAhead(left);
-  return new HashJoin(outer, new After(outer, right), options, evaluation);
+  return new HashJoin(outer, new DeferredInnerInput(outer, right), options, evaluation);
 }
 
 /** Can read its first batch before it is asked for it. */
@@ -51,7 +51,7 @@ class ReadAhead extends ForwardingOperator {
 }
 
 /** Reads `source` only after the outer side has returned a row. */
-class After extends ForwardingOperator {
+class DeferredInnerInput extends ForwardingOperator {
   readonly #outer: ReadAhead;
 
   constructor(outer: ReadAhead, source: Operator) {

@@ -21,13 +21,13 @@ import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { batchOf, valuesAt } from './table-access.ts';
 
 /** The rows that pass, both decoded and in packed form. */
-export interface PassingRows {
+export interface FilteredRows {
   readonly batch: Batch;
   readonly rows: PackedRows;
 }
 
 /** Rows beyond `bound`, the current top-N threshold, are dropped. */
-export type PackedReader = (rows: PackedRows, evaluation: EvaluationContext, bound?: RowBound) => PassingRows;
+export type PackedReader = (rows: PackedRows, evaluation: EvaluationContext, bound?: RowBound) => FilteredRows;
 
 interface Step {
   /** The columns that no earlier step has decoded. */

@@ -20,7 +20,12 @@ import {
   timestampToUtc,
 } from '../../../engine/index.ts';
 import type { KeyCondition, PartitionAccess } from '../../planning/plan/physical-plan.ts';
-import { type Chooser, partitionFunction, rangeOf, valueFunction } from '../../schema/partition/partition-function.ts';
+import {
+  type PartitionSelector,
+  partitionFunction,
+  rangeOf,
+  valueFunction,
+} from '../../schema/partition/partition-function.ts';
 import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
 import { END, type Interval, type KeyTree } from './key-intervals.ts';
 import { after, MIN_NOT_NULL } from './key-limits.ts';
@@ -56,7 +61,7 @@ function subpartitionCount({ partitions }: PartitioningInfo): number {
 
 function compileChoice(
   table: TableInfo,
-  chooser: Chooser,
+  chooser: PartitionSelector,
   count: number,
   condition: KeyCondition | undefined,
 ): PartChoice | undefined {
@@ -87,7 +92,7 @@ function compileChoice(
   }
   const seen = new SeenValues();
   const tree = compileKeyCondition(condition, space(seen));
-  const walk = new ValueWalk(chooser, columns, count);
+  const walk = new ValueEnumerator(chooser, columns, count);
   return (context) => {
     seen.clear();
     const found = tree(context);
@@ -112,7 +117,7 @@ function keysOf(prefix: string, tree: KeyTree | undefined, part: number): readon
   });
 }
 
-function partsIn({ rule, bounds, listed }: Chooser, ranges: readonly Keys[]): ReadonlySet<number> {
+function partsIn({ rule, bounds, listed }: PartitionSelector, ranges: readonly Keys[]): ReadonlySet<number> {
   const found = new Set<number>();
   if (rule.method === 'list') {
     for (const [key, at] of listed) {
@@ -135,11 +140,11 @@ function partsIn({ rule, bounds, listed }: Chooser, ranges: readonly Keys[]): Re
 /* ------------------------------------------------------------------ values */
 
 /** The longest range whose values are enumerated, as in MySQL. */
-const MAX_WALK = 32;
+const MAX_ENUMERATED_VALUES = 32;
 const MAX_ROWS = 4096;
 
 /** Monotonic functions. Some return NULL for invalid dates. */
-const GROWING: ReadonlyMap<string, { readonly mayBeNull: boolean }> = new Map([
+const MONOTONIC_FUNCTIONS: ReadonlyMap<string, { readonly mayBeNull: boolean }> = new Map([
   ['year', { mayBeNull: false }],
   ['to_days', { mayBeNull: true }],
   ['to_seconds', { mayBeNull: true }],
@@ -181,12 +186,12 @@ class SeenValues {
   }
 }
 
-class ValueWalk {
-  readonly #chooser: Chooser;
+class ValueEnumerator {
+  readonly #chooser: PartitionSelector;
   readonly #columns: readonly ColumnInfo[];
   readonly #count: number;
 
-  constructor(chooser: Chooser, columns: readonly ColumnInfo[], count: number) {
+  constructor(chooser: PartitionSelector, columns: readonly ColumnInfo[], count: number) {
     this.#chooser = chooser;
     this.#columns = columns;
     this.#count = count;
@@ -207,7 +212,7 @@ class ValueWalk {
       const offset = this.#chooser.offsets[part] as number;
       return at.intervals.every((interval) => {
         const values = this.#valuesOf(interval, part, seen);
-        if (values === undefined) return this.#columns.length === 1 && this.#growing(interval, seen, found);
+        if (values === undefined) return this.#columns.length === 1 && this.#pruneMonotonic(interval, seen, found);
         return values.every((value) => {
           row[offset] = value;
           return visit(interval.next, part + 1);
@@ -235,7 +240,7 @@ class ValueWalk {
     if (this.#columns[part]?.type.class !== 'int' || low === undefined || high === undefined) return undefined;
     const first = BigInt(low.value as number | bigint) + (low.isIncluded ? 0n : 1n);
     const length = BigInt(high.value as number | bigint) + (high.isIncluded ? 1n : 0n) - first;
-    if (length > MAX_WALK) return undefined;
+    if (length > MAX_ENUMERATED_VALUES) return undefined;
     return Array.from({ length: Number(length) }, (_, i) => canonicalInt(first + BigInt(i)));
   }
 
@@ -243,10 +248,10 @@ class ValueWalk {
    * Adds the partitions for a date range under a monotonic partition function. Returns false if the function is not
    * one.
    */
-  #growing(interval: Interval, seen: SeenValues, found: Set<number>): boolean {
+  #pruneMonotonic(interval: Interval, seen: SeenValues, found: Set<number>): boolean {
     const { expression, rule, offsets, types } = this.#chooser;
     if (expression?.kind !== 'call' || (rule.method !== 'range' && rule.method !== 'list')) return false;
-    const growth = GROWING.get(expression.name);
+    const growth = MONOTONIC_FUNCTIONS.get(expression.name);
     const [argument] = expression.args;
     const offset = offsets[0] as number;
     if (growth === undefined || argument?.kind !== 'column' || argument.type.class !== 'datetime') return false;

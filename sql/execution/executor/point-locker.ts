@@ -14,19 +14,19 @@ export class PointLocker {
   readonly #lock: RowLock;
   readonly #takesKeyLocks: boolean;
   /** The keys that were not locked before, if they are to be released when the row is not returned. */
-  readonly #taken: Key[] | undefined;
+  readonly #lockedKeys: Key[] | undefined;
   #reader: LockingReader | undefined;
 
   constructor(locks: StatementLocks, lock: RowLock) {
     this.#locks = locks;
     this.#lock = lock;
     this.#takesKeyLocks = takesKeyLocks(lock, locks);
-    this.#taken = this.#takesKeyLocks && (!locks.locksGaps || lock.wait === 'skip-locked') ? [] : undefined;
+    this.#lockedKeys = this.#takesKeyLocks && (!locks.locksGaps || lock.wait === 'skip-locked') ? [] : undefined;
   }
 
   /** Locks a key and returns its newest value. Returns undefined if it is missing or is skipped. */
   read(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    if (this.#takesKeyLocks) return this.#claim(key);
+    if (this.#takesKeyLocks) return this.#lockAndRead(key);
     if (this.#lock.wait !== 'skip-locked') return this.#lockingReader().get(key);
     return chain(this.#locks.first.reader.get(key), (value) =>
       value === undefined
@@ -45,7 +45,7 @@ export class PointLocker {
 
   /** Releases the locks that this read has taken, where the isolation level does not keep them. */
   reject(): ValueOrPromise<void> {
-    const taken = this.#taken?.splice(0) ?? [];
+    const taken = this.#lockedKeys?.splice(0) ?? [];
     return taken.length === 0 ? undefined : this.#locks.transaction.unlockLast?.(taken);
   }
 
@@ -56,7 +56,7 @@ export class PointLocker {
   }
 
   /** The lock is taken on the newest version, so a statement that reads nothing else needs no retry. */
-  #claim(key: Key): ValueOrPromise<Uint8Array | undefined> {
+  #lockAndRead(key: Key): ValueOrPromise<Uint8Array | undefined> {
     const locks = this.#locks;
     const { transaction, forUpdateTs } = locks;
     const buffered = transaction.buffered(key);
@@ -64,7 +64,7 @@ export class PointLocker {
     const skipLocked = this.#lock.wait === 'skip-locked';
     const locksGap = locks.locksGaps && !skipLocked;
     const hasGapLocks = locksGap && locks.hasSharedLocks;
-    const isNew = this.#taken !== undefined && transaction.holdsLock?.(key) === false;
+    const isNew = this.#lockedKeys !== undefined && transaction.holdsLock?.(key) === false;
     const taken = transaction.lockKeys([key], {
       forUpdateTs,
       waitTimeoutMs: waitTimeoutOf(this.#lock, locks),
@@ -76,7 +76,7 @@ export class PointLocker {
       onlyIfExists: !locksGap || hasGapLocks,
     });
     return chain(taken, ({ locked, values }) => {
-      if (locked.length > 0 && isNew) this.#taken?.push(key);
+      if (locked.length > 0 && isNew) this.#lockedKeys?.push(key);
       if (locked.length > 0 || !hasGapLocks) return values.get(key);
       return chain(locks.refresh(), () => this.#lockGap(key));
     });

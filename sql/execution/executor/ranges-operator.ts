@@ -16,18 +16,18 @@ import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
 /** The rows to read initially per wanted row, if conditions filter out an unknown share. */
-export const READ_PER_WANTED = 8;
+export const OVERFETCH_FACTOR = 8;
 const MAX_BATCH = 1024;
 /**
  * The first page size for a range, and its growth factor. Most ranges are tiny, and large pages make the store read
  * whole files.
  */
-const FIRST_OF_RANGE = 64;
-const GROWTH = 4;
+const FIRST_PAGE_PAIRS = 64;
+const PAGE_GROWTH_FACTOR = 4;
 /** The number of ranges whose first pages are read from disk concurrently. */
-const MAX_AHEAD = 16;
+const MAX_CONCURRENT_SCANS = 16;
 /** The maximum number of ranges that are read from the cache in one call. */
-const MAX_KNOWN = 128;
+const MAX_CACHED_RANGES = 128;
 
 export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean {
   if (lock !== undefined) return false;
@@ -49,9 +49,9 @@ export class RangesOperator implements Operator {
   #at = 0;
   #scanner: Scanner | undefined;
   /** The prefetched scans of the following ranges. */
-  #ahead: StartedScan[] = [];
+  #startedScans: StartedScan[] = [];
   /** The next page size for the current range. */
-  #pageSize = FIRST_OF_RANGE;
+  #pageSize = FIRST_PAGE_PAIRS;
   #batchSize: number;
   /** The index of the first range that was not prefetched from remote stores. */
   #prefetchedEnd = 0;
@@ -68,7 +68,7 @@ export class RangesOperator implements Operator {
     this.output = scan.output;
     this.#batchSize = Math.max(
       1,
-      Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : wanted * READ_PER_WANTED),
+      Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : wanted * OVERFETCH_FACTOR),
     );
   }
 
@@ -82,8 +82,8 @@ export class RangesOperator implements Operator {
       this.#context.evaluation.checkInterrupted();
       if (!this.#records.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
       this.#batchBytes = 0;
-      const pairs = this.#scan.hasWholeKeys ? this.#getKeys() : (this.#scanKnown() ?? this.#fill([]));
-      const batch = isPromise(pairs) ? pairs.then((late) => this.#answer(late)) : this.#answer(pairs);
+      const pairs = this.#scan.hasWholeKeys ? this.#getKeys() : (this.#scanCached() ?? this.#fill([]));
+      const batch = isPromise(pairs) ? pairs.then((late) => this.#toBatch(late)) : this.#toBatch(pairs);
       if (isPromise(batch)) return batch.then((late) => (late === undefined ? this.next() : late));
       if (batch !== undefined) return batch;
     }
@@ -96,9 +96,9 @@ export class RangesOperator implements Operator {
   }
 
   /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
-  #scanKnown(): readonly KvPair[] | undefined {
+  #scanCached(): readonly KvPair[] | undefined {
     const { length } = this.#ranges;
-    if (this.#at > 0 || this.#scanner !== undefined || length === 0 || length > MAX_KNOWN) return undefined;
+    if (this.#at > 0 || this.#scanner !== undefined || length === 0 || length > MAX_CACHED_RANGES) return undefined;
     if (this.#scan.plan.reverse) return undefined;
     const pairs = this.#context.reader.scanCached?.(this.#ranges, this.#batchSize);
     if (pairs !== undefined) this.#at = length;
@@ -136,26 +136,31 @@ export class RangesOperator implements Operator {
       return undefined;
     }
     const ranges = this.#ranges.slice(this.#at, this.#at + count);
-    const limit = Math.min(FIRST_OF_RANGE, this.#batchSize);
+    const limit = Math.min(FIRST_PAGE_PAIRS, this.#batchSize);
     return prefetcher.ranges(ranges, limit, this.#scan.plan.reverse, this.#scan.lookup).then((pages) => {
-      this.#prefetchedEnd = this.#at + (pages.length > 0 ? pages.length : MAX_AHEAD);
+      this.#prefetchedEnd = this.#at + (pages.length > 0 ? pages.length : MAX_CONCURRENT_SCANS);
     });
   }
 
   /** Returns the range's first page. If that needs a disk read, the following ranges are prefetched too. */
   #begin(range: KeyRange, wanted: number): ValueOrPromise<readonly KvPair[]> {
-    const { scanner, page } = this.#ahead.shift() ?? this.#start(range, wanted);
+    const { scanner, page } = this.#startedScans.shift() ?? this.#start(range, wanted);
     this.#scanner = scanner;
-    if (!isPromise(page) || this.#ahead.length > 0) return page;
-    const last = Math.min(this.#ranges.length, this.#prefetchedEnd, this.#at + Math.min(this.#rangesAtOnce(), wanted));
-    for (let at = this.#at + 1; at < last; at++) this.#ahead.push(this.#start(this.#ranges[at] as KeyRange, wanted));
+    if (!isPromise(page) || this.#startedScans.length > 0) return page;
+    const last = Math.min(
+      this.#ranges.length,
+      this.#prefetchedEnd,
+      this.#at + Math.min(this.#scanConcurrency(), wanted),
+    );
+    for (let at = this.#at + 1; at < last; at++)
+      this.#startedScans.push(this.#start(this.#ranges[at] as KeyRange, wanted));
     return page;
   }
 
   /** Records can be wide, so several of their ranges are read at once only after a page has shown their size. */
-  #rangesAtOnce(): number {
-    if (this.#scan.plan.index !== undefined) return MAX_AHEAD;
-    return this.#pageBytes === undefined ? 1 : Math.min(MAX_AHEAD, Math.ceil(BATCH_BYTES / this.#pageBytes));
+  #scanConcurrency(): number {
+    if (this.#scan.plan.index !== undefined) return MAX_CONCURRENT_SCANS;
+    return this.#pageBytes === undefined ? 1 : Math.min(MAX_CONCURRENT_SCANS, Math.ceil(BATCH_BYTES / this.#pageBytes));
   }
 
   #start(range: KeyRange, wanted: number): StartedScan {
@@ -175,17 +180,17 @@ export class RangesOperator implements Operator {
     this.#batchBytes += bytes;
     this.#pageBytes = bytes > 0 ? bytes : (this.#pageBytes ?? 0);
     if (page.length > 0) {
-      this.#pageSize *= GROWTH;
+      this.#pageSize *= PAGE_GROWTH_FACTOR;
       return;
     }
     this.#scanner?.close();
     this.#scanner = undefined;
-    this.#pageSize = FIRST_OF_RANGE;
+    this.#pageSize = FIRST_PAGE_PAIRS;
     this.#at++;
   }
 
   /** Returns null at the end, and undefined if no row passes. */
-  #answer(pairs: readonly KvPair[] | undefined): ValueOrPromise<Batch | null | undefined> {
+  #toBatch(pairs: readonly KvPair[] | undefined): ValueOrPromise<Batch | null | undefined> {
     if (pairs === undefined) return null;
     countPairs(this.#context.statement, pairs);
     if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
@@ -214,7 +219,7 @@ export class RangesOperator implements Operator {
   close(): void {
     this.#scanner?.close();
     this.#scanner = undefined;
-    for (const { scanner } of this.#ahead) scanner.close();
-    this.#ahead = [];
+    for (const { scanner } of this.#startedScans) scanner.close();
+    this.#startedScans = [];
   }
 }

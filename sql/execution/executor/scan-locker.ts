@@ -27,7 +27,7 @@ import type { ExecutionContext } from './execution-context.ts';
 import { gather } from './table-access.ts';
 
 /** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
-const SURPLUS_SHARE = 0.25;
+const EXTRA_LOCK_FRACTION = 0.25;
 
 const IMPLICIT_LOCK: RowLock = { kind: 'share', wait: 'wait' };
 
@@ -78,8 +78,8 @@ export class ScanLocker {
   /** All that is read is locked. */
   readonly #locksRanges: boolean;
   /** The lookups of records take the pessimistic locks, because the rows are expected to pass. */
-  readonly #claimsRecords: boolean;
-  readonly #wanted: number;
+  readonly #locksRecordKeys: boolean;
+  readonly #rowGoal: number;
   #returned = 0;
   /** The number of rows that have been locked. */
   #locked = 0;
@@ -112,7 +112,7 @@ export class ScanLocker {
     this.#lock = lock;
     this.#locks = locks;
     this.#evaluation = evaluation;
-    this.#wanted = wanted;
+    this.#rowGoal = wanted;
     const isOfRecords = plan.index === undefined;
     const isSemiConsistent = lock.isSemiConsistent === true && !locks.locksGaps && isOfRecords && !hasWholeKeys;
     const waits = lock.wait !== 'skip-locked' && !isSemiConsistent && locks.protectsRanges;
@@ -122,7 +122,7 @@ export class ScanLocker {
     this.#locksRanges = waits && locks.locksGaps;
     const getsRecords = isOfRecords ? hasWholeKeys : !plan.covering;
     const passes = hasWholeKeys || plan.conditions.length === 0;
-    this.#claimsRecords = this.#locksRanges && getsRecords && passes && takesKeyLocks(lock, locks);
+    this.#locksRecordKeys = this.#locksRanges && getsRecords && passes && takesKeyLocks(lock, locks);
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
@@ -131,7 +131,7 @@ export class ScanLocker {
 
   /** Whether `lockAhead` is possible: the stores are remote, and the scan locks the whole of each range. */
   get locksAhead(): boolean {
-    if (this.#plan.reverse || this.#wanted !== Number.POSITIVE_INFINITY || !this.#locksRanges) return false;
+    if (this.#plan.reverse || this.#rowGoal !== Number.POSITIVE_INFINITY || !this.#locksRanges) return false;
     const { transaction, first, hasSharedLocks } = this.#locks;
     return hasSharedLocks && transaction.lockAhead !== undefined && first.reader.prefetcher?.hasRanges === true;
   }
@@ -158,7 +158,7 @@ export class ScanLocker {
     const keys = previews.flatMap(({ pairs }) => pairs.map(recordKeyOf));
     const isLookup = this.#plan.index !== undefined && !this.#plan.covering;
     if (isLookup) await view.prefetcher?.keys(keys);
-    const rowLocks = isLookup && !this.#claimsRecords ? keyLocks(keys, () => reader.mode) : [];
+    const rowLocks = isLookup && !this.#locksRecordKeys ? keyLocks(keys, () => reader.mode) : [];
     const rangeLocks = inKeyOrder([...previews.flatMap((preview) => preview.locks), ...rowLocks]);
     if (!isExclusive || (await locks.lockAhead(keys))) await locks.lockRangesAhead(rangeLocks, ts);
     return previews.length + (needsPrimary ? 1 : 0);
@@ -175,19 +175,19 @@ export class ScanLocker {
 
   get recordReader(): Pick<Reader, 'batchGet'> {
     const reader = this.#reader;
-    if (reader === undefined || !this.#claimsRecords) return reader ?? this.#locks.first.reader;
+    if (reader === undefined || !this.#locksRecordKeys) return reader ?? this.#locks.first.reader;
     if (this.#plan.index === undefined) return { batchGet: (keys, maxBytes) => reader.claimAll(keys, maxBytes) };
     return { batchGet: (keys, maxBytes) => reader.claimExisting(keys, maxBytes) };
   }
 
   /** Whether `lockRows` needs the keys of the rows. */
   get needsKeys(): boolean {
-    return takesKeyLocks(this.#lock, this.#locks) ? !this.#claimsRecords : !this.#locksRanges;
+    return takesKeyLocks(this.#lock, this.#locks) ? !this.#locksRecordKeys : !this.#locksRanges;
   }
 
   /** Returns how many pairs to read next, at most `batchSize`. */
   pageSize(batchSize: number): number {
-    return this.#locksRanges ? Math.min(batchSize, this.#allowance()) : batchSize;
+    return this.#locksRanges ? Math.min(batchSize, this.#maxRowsToLock()) : batchSize;
   }
 
   /** Counts the pairs of a page. */
@@ -195,9 +195,9 @@ export class ScanLocker {
     if (this.#locksRanges) this.#locked += pairs;
   }
 
-  #allowance(): number {
-    const surplus = this.#locked - Math.min(this.#returned, this.#wanted);
-    return Math.max(1, this.#wanted - this.#returned, Math.floor(surplus * SURPLUS_SHARE));
+  #maxRowsToLock(): number {
+    const surplus = this.#locked - Math.min(this.#returned, this.#rowGoal);
+    return Math.max(1, this.#rowGoal - this.#returned, Math.floor(surplus * EXTRA_LOCK_FRACTION));
   }
 
   get hasPending(): boolean {
@@ -218,7 +218,7 @@ export class ScanLocker {
   nextPending(): ValueOrPromise<Batch | undefined> {
     const pending = this.#pending;
     if (pending === undefined) return undefined;
-    const wanted = this.#locksRanges ? pending.keys.length : this.#allowance();
+    const wanted = this.#locksRanges ? pending.keys.length : this.#maxRowsToLock();
     return chain(this.#lockPending(pending, wanted, []), (rows) => {
       if (pending.from === pending.keys.length) this.#pending = undefined;
       this.#returned += rows.length;

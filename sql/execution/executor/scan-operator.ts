@@ -24,12 +24,12 @@ import {
   indexAppender,
   mayTakeLong,
   type Operator,
-  Pace,
-  Paced,
   type PackedRows,
   type RowAppender,
   type RowBound,
   recordAppender,
+  TimeSlicedOperator,
+  TimeSlicer,
 } from '../../../engine/index.ts';
 import type { Scanner } from '../../../tikv-lite/index.ts';
 import { KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
@@ -43,7 +43,7 @@ import { compileIndexMerge } from './index-merge-operator.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
-import { hasManyRanges, RangesOperator, READ_PER_WANTED } from './ranges-operator.ts';
+import { hasManyRanges, OVERFETCH_FACTOR, RangesOperator } from './ranges-operator.ts';
 import { ScanLocker } from './scan-locker.ts';
 import { compileSkipping } from './skipping-operator.ts';
 import { batchOf, gather } from './table-access.ts';
@@ -111,7 +111,7 @@ export function compileScan(
     const { evaluation } = context;
     return compiled.slowPredicate === undefined
       ? rows
-      : new Filter(new Paced(rows, evaluation), compiled.slowPredicate, evaluation);
+      : new Filter(new TimeSlicedOperator(rows, evaluation), compiled.slowPredicate, evaluation);
   };
 }
 
@@ -131,7 +131,7 @@ class ScanOperator implements Operator {
   #fetchedAt = -1;
   /** The index of the first range that was not locked ahead, or undefined if the scan does not lock ahead. */
   #aheadEnd: number | undefined;
-  #pace: Pace | undefined;
+  #pace: TimeSlicer | undefined;
   #scanner: Scanner | undefined;
   /** The records of the index entries that were read. */
   #records: KeyQueue | undefined;
@@ -148,7 +148,7 @@ class ScanOperator implements Operator {
     const isExact = scan.plan.conditions.length === 0 && wanted !== Number.POSITIVE_INFINITY;
     this.#batchSize = Math.max(
       1,
-      Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
+      Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * OVERFETCH_FACTOR)),
     );
     this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys, scan.lookup);
     // Below a join or a grouping, the optimizer knows better than the LIMIT how many rows it takes.
@@ -247,7 +247,7 @@ class ScanOperator implements Operator {
   #finish(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     const { slowPredicate } = this.#scan;
     if (slowPredicate === undefined) return this.#lock(batch, keys);
-    this.#pace ??= new Pace(this.#context.evaluation);
+    this.#pace ??= new TimeSlicer(this.#context.evaluation);
     return chain(this.#pace.select(slowPredicate, batch), (rows) => {
       if (rows.length === 0) return undefined;
       return this.#lock(gather(batch, rows), keys && rows.map((row) => keys[row] as Key));

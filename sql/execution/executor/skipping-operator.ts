@@ -11,7 +11,7 @@ import type { KeySkipping, PhysicalScan } from '../../planning/plan/physical-pla
 import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { GIVEN_BY_FINDER } from './index-merge-operator.ts';
+import { MERGE_RANGES_SLOT } from './index-merge-operator.ts';
 import { DESCENDING_NULL, MIN_NOT_NULL, within } from './key-limits.ts';
 import { compileGroupRanges, compileRanges, keyPrefix, type RangeFunction } from './key-ranges.ts';
 
@@ -40,7 +40,7 @@ export function compileSkipping(
     ...plan,
     ranges: { points: [], low: undefined, high: undefined },
     skipping: undefined,
-    givenBy: GIVEN_BY_FINDER,
+    givenBy: MERGE_RANGES_SLOT,
     expectedRows: skipping.loose && 1,
     ordersUnsignedHandles:
       (skipping.loose?.min === true || skipping.loose?.max === true) &&
@@ -139,7 +139,7 @@ class SkippingOperator implements Operator {
 
   async *#read({ ranges, rows }: Read): AsyncGenerator<Batch, void> {
     if (ranges.length === 0) return;
-    this.#context.givenRanges.set(GIVEN_BY_FINDER, ranges);
+    this.#context.givenRanges.set(MERGE_RANGES_SLOT, ranges);
     const scan = (rows === 'last' ? this.#compiled.backward : this.#compiled.forward)(this.#context);
     try {
       await scan.open();

@@ -2,7 +2,7 @@
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, CompiledExpression, FieldType, Operator, TypedValue } from '../../../engine/index.ts';
-import type { WaitingFunction } from '../../planning/plan/logical-plan.ts';
+import type { AsyncSqlFunction } from '../../planning/plan/logical-plan.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { batchOf } from './table-access.ts';
 
@@ -10,14 +10,14 @@ const NO_ROW = [] as const;
 
 export class StoredCallOperator implements Operator {
   readonly output: readonly FieldType[];
-  readonly #program: WaitingFunction;
+  readonly #program: AsyncSqlFunction;
   readonly #args: readonly CompiledExpression[];
   readonly #context: ExecutionContext;
   #isDone = false;
 
   constructor(
     output: readonly FieldType[],
-    program: WaitingFunction,
+    program: AsyncSqlFunction,
     args: readonly CompiledExpression[],
     context: ExecutionContext,
   ) {

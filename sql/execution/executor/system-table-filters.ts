@@ -41,12 +41,12 @@ export function conditionsOn({ columns, conditions = [] }: PhysicalVirtualScan, 
     const others = columnUids(condition);
     if (!others.delete(position) || isVolatile(condition)) return [];
     const own = others.size === 0 ? condition : impliedBy(condition, new Set([position]), others);
-    return own !== undefined && isQuick(own) ? [own] : [];
+    return own !== undefined && isCheapCondition(own) ? [own] : [];
   });
 }
 
 /** The early test does not yield to other sessions. An equality with a name is quick even if the other value is long. */
-function isQuick(condition: Expression): boolean {
+function isCheapCondition(condition: Expression): boolean {
   const isEquality = condition.kind === 'call' && ['=', '<=>', 'in'].includes(condition.name);
   return isEquality
     ? !condition.args.some(mayTakeLong)
@@ -54,7 +54,10 @@ function isQuick(condition: Expression): boolean {
 }
 
 /** Rewrites an expression over one column so that it reads the batches that `batch` makes from lists of names. */
-export function overNames(expression: Expression): { readonly expression: Expression; batch(names: string[]): Batch } {
+export function rebindToNameBatch(expression: Expression): {
+  readonly expression: Expression;
+  batch(names: string[]): Batch;
+} {
   const types: FieldType[] = [];
   const moved = rewrite(expression, (node) => {
     if (node.kind !== 'column') return undefined;
@@ -66,17 +69,20 @@ export function overNames(expression: Expression): { readonly expression: Expres
 
 /** Compiles one of the conditions that `conditionsOn` returned. */
 export function compileColumnFilter(condition: Expression): FilterFactory {
-  const { expression, batch } = overNames(condition);
+  const { expression, batch } = rebindToNameBatch(condition);
   const { select } = compilePredicate(expression);
   const values = comparedValues(condition)?.map(compileExpression);
   return (context) => ({
-    select: (names) => silently(context, (silent) => select(batch(names), silent)),
-    equalTo: values && silently(context, (silent) => keysOf(values, silent)),
+    select: (names) => evaluateSilently(context, (silent) => select(batch(names), silent)),
+    equalTo: values && evaluateSilently(context, (silent) => keysOf(values, silent)),
   });
 }
 
 /** Runs an evaluation, and returns undefined if it raises a warning or an error. */
-export function silently<T>(context: EvaluationContext, evaluate: (silent: EvaluationContext) => T): T | undefined {
+export function evaluateSilently<T>(
+  context: EvaluationContext,
+  evaluate: (silent: EvaluationContext) => T,
+): T | undefined {
   context.checkInterrupted();
   return tryEvaluate(context, evaluate);
 }

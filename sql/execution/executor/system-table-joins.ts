@@ -22,7 +22,7 @@ import type { PhysicalHashJoin, PhysicalPlan, PhysicalVirtualScan } from '../../
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import type { ExecutionContext, JoinFilter } from './execution-context.ts';
 import { ForwardingOperator } from './forwarding-operator.ts';
-import { conditionsOn, overNames, scannedColumn, silently } from './system-table-filters.ts';
+import { conditionsOn, evaluateSilently, rebindToNameBatch, scannedColumn } from './system-table-filters.ts';
 
 /** If the input that supplies the keys has more rows than this, the other input is not filtered. */
 const MAX_KEY_ROWS = 1024;
@@ -82,7 +82,7 @@ function filteringKeys(plan: PhysicalHashJoin, filtered: Side): FilteringKey[] {
     if (position === undefined || others.length > 0) return [];
     const scanned = scanColumnsOf(plan[filtered], position, target.kind === 'column' ? target.type : undefined);
     if (scanned.length === 0 || [source, target].some((key) => isVolatile(key) || mayTakeLong(key))) return [];
-    const { expression, batch } = overNames(target);
+    const { expression, batch } = rebindToNameBatch(target);
     return [{ source: compileExpression(source), target: compileExpression(expression), scanned, batch }];
   });
 }
@@ -262,13 +262,13 @@ function filterOf(
   batches: readonly Batch[],
   context: EvaluationContext,
 ): ColumnFilter | undefined {
-  const values = silently(context, (silent) => batches.flatMap((rows) => source.evaluate(rows, silent).values));
+  const values = evaluateSilently(context, (silent) => batches.flatMap((rows) => source.evaluate(rows, silent).values));
   if (values === undefined) return undefined;
   const keys = new Set<GroupKey>(values.filter((value) => value !== null).map(groupKeyOf(source.type)));
   const keyOf = groupKeyOf(target.type);
   return {
     select: (names) =>
-      silently(context, (silent) => target.evaluate(batch(names), silent).values)?.flatMap((value, i) =>
+      evaluateSilently(context, (silent) => target.evaluate(batch(names), silent).values)?.flatMap((value, i) =>
         value !== null && keys.has(keyOf(value)) ? [i] : [],
       ),
     equalTo: target.plainColumn === undefined ? undefined : { collation: target.type.collation, keys },

@@ -31,7 +31,7 @@ import { batchOf } from './table-access.ts';
 /** The estimated memory of the parsed search string, per character. */
 const BYTES_PER_CHARACTER = 100;
 
-const PAGE = 1024;
+const PAGE_PAIRS = 1024;
 /** Tables of up to this many rows are counted exactly. For larger ones, the statistics are good enough. */
 const COUNTED_ROWS = 8192;
 /** The maximum number of candidate handles. If more rows match, the whole table is scanned. */
@@ -170,10 +170,10 @@ class TextSearchOperator implements Operator {
     reader = this.#reader,
   ): Promise<void> {
     const { evaluation } = this.#context;
-    const scanner = reader.scan(range, { limit: PAGE });
+    const scanner = reader.scan(range, { limit: PAGE_PAIRS });
     try {
       for (;;) {
-        const page = await scanner.next(PAGE);
+        const page = await scanner.next(PAGE_PAIRS);
         if (page.length === 0) return;
         for (const { key, value } of page) if (visit(key, value) === false) return;
         evaluation.checkInterrupted();
@@ -206,7 +206,7 @@ class TextSearchOperator implements Operator {
       this.#reader,
       keys.map((start) => ({ start })),
     );
-    for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
+    for (let page = await rows.next(PAGE_PAIRS); page.length > 0; page = await rows.next(PAGE_PAIRS)) {
       for (const { key, value } of page)
         for (const word of decode(key.slice(recordPrefix.length), value).counts.keys()) names.add(word);
       await this.#context.evaluation.yieldIfDue?.();
@@ -249,13 +249,13 @@ function namesIn(nodes: readonly SearchNode[]): readonly string[] {
 
 /** Returns a superset of the rows that can match. */
 function candidates(nodes: readonly SearchNode[], postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
-  const required = nodes.filter(({ operator }) => operator === '+').map((node) => havingOne(node, postings));
+  const required = nodes.filter(({ operator }) => operator === '+').map((node) => candidatesOfNode(node, postings));
   if (required.length > 0) return required.reduce((least, next) => (next.size < least.size ? next : least));
-  const found = nodes.filter(({ operator }) => operator !== '-').map((node) => havingOne(node, postings));
+  const found = nodes.filter(({ operator }) => operator !== '-').map((node) => candidatesOfNode(node, postings));
   return found.length === 1 ? (found[0] as ReadonlySet<Handle>) : union(found);
 }
 
-function havingOne(node: SearchNode, postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
+function candidatesOfNode(node: SearchNode, postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
   if (node.kind === 'group') return candidates(node.nodes, postings);
   const found = namesIn([node]).map((name) => postings.get(name)?.handles ?? new Set<Handle>());
   return found.length === 0 ? new Set() : found.reduce((least, next) => (next.size < least.size ? next : least));

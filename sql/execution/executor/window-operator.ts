@@ -13,7 +13,7 @@ import {
 import type { FrameBound } from '../../planning/plan/logical-plan.ts';
 import type { PhysicalWindow } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
-import { paced } from './expensive-calls.ts';
+import { withYielding } from './expensive-calls.ts';
 
 type CompiledFrame = NonNullable<WindowOptions['frame']>;
 
@@ -38,7 +38,7 @@ export function compileWindow(plan: PhysicalWindow, child: OperatorFactory): Ope
   const before = [...columnExpressions(types.slice(0, width)), ...early.map(compileExpression)];
   const withEarly = [...before.map(({ type }) => type), ...types.slice(width)];
   const after = columnExpressions(withEarly).toSpliced(width, early.length);
-  const input = paced(child);
+  const input = withYielding(child);
   return (context) => {
     const { evaluation } = context;
     const window = makeWindow(new Projection(input(context), before, evaluation), options, evaluation);

@@ -3,9 +3,9 @@
 import { type Batch, drain, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
-import { compileWatched } from '../executor/compile-plan.ts';
+import { compileInstrumented } from '../executor/compile-plan.ts';
 import type { CompiledQuery } from '../executor/compiled-query.ts';
-import { OperatorWatch } from '../executor/instrumented-operator.ts';
+import { OperatorProfiler } from '../executor/instrumented-operator.ts';
 import { explainTree } from './explain-tree.ts';
 import { separateFilters } from './separate-filters.ts';
 
@@ -23,8 +23,8 @@ export async function analyzeQuery(
     initial: initial.map((subquery) => ({ ...subquery, plan: separateFilters(subquery.plan) })),
     slotCount,
   };
-  const watch = new OperatorWatch(() => evaluation.currentMicros() / 1000);
-  const source = await compileWatched(watch, () => compile(apart)).open(statement);
+  const watch = new OperatorProfiler(() => evaluation.currentMicros() / 1000);
+  const source = await compileInstrumented(watch, () => compile(apart)).open(statement);
   try {
     await source.open();
     await drain(source, evaluation, () => undefined);

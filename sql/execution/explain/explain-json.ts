@@ -62,9 +62,9 @@ function stepOf(plan: PhysicalPlan): JsonObject {
     case 'window':
       return { windowing: stepOf(plan.child) };
     case 'set-operation':
-      return { union_result: united(plan.children, !plan.all) };
+      return { union_result: unionResult(plan.children, !plan.all) };
     case 'recursive-cte':
-      return { union_result: united([plan.seed, plan.step], plan.distinct) };
+      return { union_result: unionResult([plan.seed, plan.step], plan.distinct) };
     default:
       return stepOf(plan.child);
   }
@@ -91,11 +91,11 @@ function tableOf(access: Accessed, type: string, { estimatedRows, passingRows }:
     rows_produced_per_join: Math.ceil(passing),
     filtered: ((100 * passing) / rows).toFixed(2),
     used_columns: names(offsets),
-    ...attached(conditions),
+    ...attachedCondition(conditions),
   };
 }
 
-function attached(conditions: readonly Expression[]): JsonObject {
+function attachedCondition(conditions: readonly Expression[]): JsonObject {
   if (conditions.length === 0) return {};
   return { attached_condition: conditions.map((condition) => printExpression(condition)).join(' and ') };
 }
@@ -126,6 +126,6 @@ function joined(plan: PhysicalPlan, isHash: boolean): readonly JsonValue[] {
   });
 }
 
-function united(plans: readonly PhysicalPlan[], isDistinct: boolean): JsonObject {
+function unionResult(plans: readonly PhysicalPlan[], isDistinct: boolean): JsonObject {
   return { using_temporary_table: isDistinct, query_specifications: plans.map((plan, i) => inner(plan, i + 1)) };
 }

@@ -48,7 +48,7 @@ export const TABLE_COLUMNS = Object.keys(TABLE_TYPES) as readonly (keyof typeof 
 export type TableRow = readonly (string | number | null)[];
 
 /** The context from the operators above a table that appears in the table's row. */
-interface Above {
+interface ParentContext {
   readonly id: number;
   readonly type: string;
   /** Extra notes from the operators above, which are shown in the first table's row. */
@@ -66,7 +66,7 @@ export function explainTable(
   plans: readonly PhysicalPlan[],
   kind: string,
   evaluation: EvaluationContext,
-  counts: Above['counts'],
+  counts: ParentContext['counts'],
 ): readonly TableRow[] {
   const queries = plans.filter((plan) => plan.kind !== 'stored-call');
   const main = kind !== 'SIMPLE' || queries.length === 1 ? kind : 'PRIMARY';
@@ -80,7 +80,7 @@ export function insertRow(type: string, table: string): TableRow {
   return row({ id: 1, type }, { table, type: 'ALL' });
 }
 
-function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
+function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
   switch (plan.kind) {
     case 'scan':
       return [accessRow(plan, above, above.counts.get(plan))];
@@ -150,13 +150,13 @@ function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
   }
 }
 
-function withExtra(above: Above, extra: string): Above {
+function withExtra(above: ParentContext, extra: string): ParentContext {
   return above.extra.includes(extra) ? above : { ...above, extra: [...above.extra, extra] };
 }
 
 type Cells = Partial<Record<(typeof TABLE_COLUMNS)[number], string | number | null>>;
 
-function row(above: Pick<Above, 'id' | 'type'>, cells: Cells): TableRow {
+function row(above: Pick<ParentContext, 'id' | 'type'>, cells: Cells): TableRow {
   const all: Cells = { id: above.id, select_type: above.type, ...cells };
   return TABLE_COLUMNS.map((name) => all[name] ?? null);
 }
@@ -165,7 +165,7 @@ function row(above: Pick<Above, 'id' | 'type'>, cells: Cells): TableRow {
 
 type Access = PhysicalScan | PhysicalPointGet;
 
-function accessRow(plan: Access, above: Above, counted: number | undefined): TableRow {
+function accessRow(plan: Access, above: ParentContext, counted: number | undefined): TableRow {
   const { table, estimatedRows, passingRows = estimatedRows, conditions } = plan;
   const read = Math.max(1, estimatedRows);
   const used = usedKey(plan);
@@ -286,7 +286,7 @@ function keyLength(table: TableInfo, index: IndexInfo, parts: number): number {
   return bytes;
 }
 
-const VARYING: ReadonlySet<string> = new Set([
+const VARIABLE_LENGTH_TYPES: ReadonlySet<string> = new Set([
   'varchar',
   'varbinary',
   'text',
@@ -307,7 +307,7 @@ function valueBytes(type: FieldType, prefixLength: number): number {
     case 'string':
     case 'bytes': {
       const units = prefixLength > 0 ? prefixLength : length;
-      return units * type.charset.maxBytes + (VARYING.has(name) ? 2 : 0);
+      return units * type.charset.maxBytes + (VARIABLE_LENGTH_TYPES.has(name) ? 2 : 0);
     }
     case 'decimal':
       return decimalBinarySize(length, scale);

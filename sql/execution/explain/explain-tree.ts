@@ -18,7 +18,7 @@ import {
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
 import { rangeText } from '../../planning/plan/range-text.ts';
-import type { OperatorWatch } from '../executor/instrumented-operator.ts';
+import type { OperatorProfiler } from '../executor/instrumented-operator.ts';
 import { nameParameters, printOver } from './column-names.ts';
 import { mergedKeys } from './index-merge-text.ts';
 
@@ -29,26 +29,26 @@ interface Step {
   readonly children: readonly Step[];
 }
 
-export function explainTree(plans: readonly PhysicalPlan[], watch: OperatorWatch | undefined): string {
+export function explainTree(plans: readonly PhysicalPlan[], watch: OperatorProfiler | undefined): string {
   const drawn = plans.map((plan, i) => (i === 0 ? '' : HEADING) + draw(stepOf(plan), i === 0 ? 0 : 1, watch));
   return nameParameters(drawn.join(''), plans);
 }
 
 const HEADING = '-> Select (subquery, computed first)\n';
 
-function draw({ text, plan, children }: Step, depth: number, watch: OperatorWatch | undefined): string {
-  const own = `${'    '.repeat(depth)}-> ${text}${plan === undefined ? '' : figuresOf(plan, watch)}\n`;
+function draw({ text, plan, children }: Step, depth: number, watch: OperatorProfiler | undefined): string {
+  const own = `${'    '.repeat(depth)}-> ${text}${plan === undefined ? '' : costAndTimingText(plan, watch)}\n`;
   return own + children.map((child) => draw(child, depth + 1, watch)).join('');
 }
 
 /** Formats the estimates and the measured statistics. As in MySQL, the latter are averages per loop. */
-function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string {
-  const estimated = `  (cost=${short(shownCost(plan))} rows=${short(plan.estimatedRows)})`;
+function costAndTimingText(plan: PhysicalPlan, watch: OperatorProfiler | undefined): string {
+  const estimated = `  (cost=${formatNumber(shownCost(plan))} rows=${formatNumber(plan.estimatedRows)})`;
   if (watch === undefined) return estimated;
   const figures = watch.figuresOf(plan);
   if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;
   const { loops, rows, firstMs, totalMs } = figures;
-  const time = `${short(firstMs / loops)}..${short(totalMs / loops)}`;
+  const time = `${formatNumber(firstMs / loops)}..${formatNumber(totalMs / loops)}`;
   const { isColumnar, packs, reads, fallback, spills } = figures;
   // A columnar scan falls back to the row store if its replica is unavailable.
   const engine = isColumnar === true ? ' engine=columnar' : hasColumnarScan(plan) ? ' engine=rows' : '';
@@ -59,7 +59,7 @@ function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string
     : '';
   const spilled = spills === undefined ? '' : ` spilled=${spills} parts`;
   const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
-  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${reason})`;
+  return `${estimated} (actual time=${time} rows=${formatNumber(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${reason})`;
 }
 
 function hasColumnarScan(plan: PhysicalPlan): boolean {
@@ -67,7 +67,7 @@ function hasColumnarScan(plan: PhysicalPlan): boolean {
 }
 
 /** Formats a number with three significant digits, as MySQL does. */
-function short(value: number): string {
+function formatNumber(value: number): string {
   if (value >= 1e6) return value.toExponential(2).replace(/\.?0+e/, 'e');
   return value >= 100 ? value.toFixed(0) : String(Number(value.toPrecision(3)));
 }
@@ -105,10 +105,10 @@ function stepOf(plan: PhysicalPlan): Step {
     case 'loop-join':
       return { text: joinText(plan), plan, children: [stepOf(plan.left), hashed(plan)] };
     case 'index-join':
-      return step(JOINS[plan.type][1]);
+      return step(JOIN_LABELS[plan.type][1]);
     case 'apply':
       if (plan.keys !== undefined) return step('Hash lookup of IN');
-      return step(APPLIED[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind]);
+      return step(APPLY_LABELS[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind]);
     case 'aggregate': {
       const calls = plan.aggregates.map(
         ({ descriptor }) => `${descriptor.name}(${list(descriptor.args, [plan.child]) || '0'})`,
@@ -153,7 +153,7 @@ function stepOf(plan: PhysicalPlan): Step {
   }
 }
 
-const APPLIED = {
+const APPLY_LABELS = {
   join: 'Nested loop inner join',
   left: 'Nested loop left join',
   scalar: 'Nested loop with a dependent subquery',
@@ -161,7 +161,7 @@ const APPLIED = {
   quantified: 'Nested loop with a dependent IN, ANY or ALL',
 } as const;
 
-const JOINS = {
+const JOIN_LABELS = {
   inner: ['Inner hash join', 'Nested loop inner join'],
   left: ['Left hash join', 'Nested loop left join'],
   semi: ['Hash semijoin', 'Nested loop semijoin'],
@@ -170,7 +170,7 @@ const JOINS = {
 } as const;
 
 function joinText(plan: PhysicalHashJoin | PhysicalLoopJoin): string {
-  const [hash, loop] = JOINS[plan.type];
+  const [hash, loop] = JOIN_LABELS[plan.type];
   const extra =
     plan.conditions.length === 0
       ? ''

@@ -47,7 +47,7 @@ export function explainPlan(
   if (into !== undefined && format !== 'json') throw sqlErrors.explainIntoFormat(format);
   if (node.analyze) return analyzePlan(node, target);
   const plans = plansOf(physicalOf(target) ?? source);
-  if (into !== undefined) return storing(target, into, () => explainJson(plans[0], plans.slice(1)));
+  if (into !== undefined) return explainIntoVariable(target, into, () => explainJson(plans[0], plans.slice(1)));
   switch (format ?? sessionFormat.toLowerCase()) {
     case 'tree':
       return returningRows(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
@@ -164,7 +164,7 @@ function returningRows(
 }
 
 /** EXPLAIN … INTO, which stores the text in a user variable instead of returning it. */
-function storing(target: ExecutablePlan, variable: string, text: () => string): ExecutablePlan {
+function explainIntoVariable(target: ExecutablePlan, variable: string, text: () => string): ExecutablePlan {
   return {
     ...returningRows(target, [], () => []),
     execute: ({ evaluation }) => {

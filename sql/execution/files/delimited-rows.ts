@@ -51,7 +51,7 @@ interface End {
 export class DelimitedReader implements RowReader {
   readonly #format: DelimitedFormat;
   readonly #fieldCount: number;
-  readonly #cutsLines: boolean;
+  readonly #canSplitDirectly: boolean;
   /** A lookup table of the bytes that can start a terminator, an enclosure or an escape. */
   readonly #special: Uint8Array;
   /** The lookahead needed to interpret a special character. */
@@ -59,9 +59,9 @@ export class DelimitedReader implements RowReader {
   #ignoredLines: number;
   #text = '';
   #at = 0;
-  #isLast = false;
+  #isLastChunk = false;
   /** The amount of input required before an incomplete row is parsed again. This avoids quadratic time on long rows. */
-  #wantedBytes = 0;
+  #minBufferedBytes = 0;
   /**
    * The position of the next escape character. It is the text's length if there is none, and less than `#at` if
    * unknown.
@@ -76,7 +76,7 @@ export class DelimitedReader implements RowReader {
     this.#format = { ...format, lineTerminator };
     this.#fieldCount = fieldCount;
     this.#ignoredLines = lineTerminator === '' ? 0 : ignoredLines;
-    this.#cutsLines = enclosure === '' && lineStart === '' && lineTerminator !== '' && isWide === undefined;
+    this.#canSplitDirectly = enclosure === '' && lineStart === '' && lineTerminator !== '' && isWide === undefined;
     this.#lookAhead = Math.max(fieldTerminator.length, lineTerminator.length) + 4;
     this.#special = new Uint8Array(256);
     for (const first of [fieldTerminator, lineTerminator, enclosure, escapeCharacter]) {
@@ -95,24 +95,24 @@ export class DelimitedReader implements RowReader {
   }
 
   end(): void {
-    this.#isLast = true;
+    this.#isLastChunk = true;
   }
 
   next(): FileRow | undefined {
-    if (!this.#isLast && this.unreadBytes < this.#wantedBytes) return undefined;
+    if (!this.#isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
     for (; this.#ignoredLines > 0; this.#ignoredLines--) {
       const end = this.#lineEnd(this.#at);
       if (end === undefined) return this.#wait();
       this.#at = end.next;
     }
-    const row = (this.#cutsLines ? this.#cutLine() : undefined) ?? this.#readLine();
+    const row = (this.#canSplitDirectly ? this.#cutLine() : undefined) ?? this.#readLine();
     if (row === undefined) return this.#wait();
-    this.#wantedBytes = 0;
+    this.#minBufferedBytes = 0;
     return row;
   }
 
   #wait(): undefined {
-    this.#wantedBytes = 2 * this.unreadBytes;
+    this.#minBufferedBytes = 2 * this.unreadBytes;
     return undefined;
   }
 
@@ -150,7 +150,7 @@ export class DelimitedReader implements RowReader {
     const fields: (string | null)[] = [];
     let isLineEnd = false;
     while (fields.length < this.#fieldCount && !isLineEnd) {
-      if (at >= this.#text.length && this.#isLast) {
+      if (at >= this.#text.length && this.#isLastChunk) {
         if (fields.length === 0) return undefined;
         break;
       }
@@ -170,16 +170,16 @@ export class DelimitedReader implements RowReader {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
     const text = this.#text;
     for (let at = this.#nextSpecial(from); at < text.length; at = this.#nextSpecial(at)) {
-      if (this.#isNear(at)) return undefined;
+      if (this.#isNearBufferEnd(at)) return undefined;
       if (text.startsWith(lineTerminator, at)) return { at, next: at + lineTerminator.length };
       at += text[at] === escapeCharacter ? 2 : 1;
     }
-    return this.#isLast ? { at: text.length, next: text.length } : undefined;
+    return this.#isLastChunk ? { at: text.length, next: text.length } : undefined;
   }
 
   /** Returns whether more input is needed to interpret the character at `at`. */
-  #isNear(at: number): boolean {
-    return !this.#isLast && at + this.#lookAhead > this.#text.length;
+  #isNearBufferEnd(at: number): boolean {
+    return !this.#isLastChunk && at + this.#lookAhead > this.#text.length;
   }
 
   /** Returns the position of the first special character at or after `from`. */
@@ -203,7 +203,7 @@ export class DelimitedReader implements RowReader {
     let value = '';
     let hasNullMark = false;
     for (let at = this.#nextSpecial(from); at < text.length; at = this.#nextSpecial(at)) {
-      if (this.#isNear(at)) return undefined;
+      if (this.#isNearBufferEnd(at)) return undefined;
       const escaped = this.#escaped(at, isEnclosed);
       if (escaped !== undefined) {
         value += text.slice(from, at) + escaped.text;
@@ -218,7 +218,7 @@ export class DelimitedReader implements RowReader {
       }
       at++;
     }
-    if (!this.#isLast) return undefined;
+    if (!this.#isLastChunk) return undefined;
     // An unclosed quote is part of the value.
     const rest = (isEnclosed ? enclosure : '') + value + text.slice(from);
     fields.push(this.#valueOf(rest, hasNullMark, false));

@@ -37,12 +37,12 @@ export class FileText {
     const buffer = Buffer.from(bytes, 'latin1');
     const text = this.charset.decode(buffer);
     if (text !== undefined) return text;
-    if (this.charset.name.startsWith('utf8')) requireLeads(this.charset, buffer);
+    if (this.charset.name.startsWith('utf8')) checkLeadBytes(this.charset, buffer);
     return buffer;
   }
 }
 
-function requireLeads(charset: Charset, bytes: Buffer): void {
+function checkLeadBytes(charset: Charset, bytes: Buffer): void {
   for (let at = 0; at < bytes.length; ) {
     const length = sequenceLength(charset, bytes[at] as number);
     if (length === 0) throw sqlErrors.invalidCharacterString(charset.name, bytes.toString('utf8', 0, at));

@@ -60,13 +60,13 @@ export function valueText({ type, name }: ResultColumn, target: Charset | undefi
   if (target === undefined) return (value) => binaryString(own.encode(text(value)));
   return (value, row) => {
     const whole = text(value);
-    if (!target.canEncode(whole)) report(own.encode(firstMissing(whole, target)), row);
+    if (!target.canEncode(whole)) report(own.encode(firstUnencodable(whole, target)), row);
     return binaryString(target.encode(whole));
   };
 }
 
 /** Returns the text from the first character that the character set cannot represent. */
-function firstMissing(text: string, charset: Charset): string {
+function firstUnencodable(text: string, charset: Charset): string {
   let at = 0;
   for (const character of text) {
     if (!charset.canEncode(character)) break;

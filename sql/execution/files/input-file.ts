@@ -10,18 +10,18 @@ const FIRST_LINE_BYTES = 1024 * 1024;
 
 export class InputFile {
   readonly #source: SourceFile;
-  readonly #known: Uint8Array[] = [];
+  readonly #peekedChunks: Uint8Array[] = [];
 
   constructor(source: SourceFile) {
     this.#source = source;
   }
 
   async isLongerThan(bytes: number): Promise<boolean> {
-    let seen = this.#known.reduce((sum, piece) => sum + piece.byteLength, 0);
+    let seen = this.#peekedChunks.reduce((sum, piece) => sum + piece.byteLength, 0);
     while (seen <= bytes) {
       const piece = await this.#source.next();
       if (piece === undefined) return false;
-      this.#known.push(piece);
+      this.#peekedChunks.push(piece);
       seen += piece.byteLength;
     }
     return true;
@@ -30,13 +30,13 @@ export class InputFile {
   /** Returns more than `bytes` from the start of the unread data, or all of it, without consuming it. */
   async #peek(bytes: number): Promise<Buffer> {
     await this.isLongerThan(bytes);
-    return Buffer.concat(this.#known);
+    return Buffer.concat(this.#peekedChunks);
   }
 
   async skipByteOrderMark(): Promise<void> {
     const start = await this.#peek(BYTE_ORDER_MARK.length);
     if (start.subarray(0, BYTE_ORDER_MARK.length).equals(BYTE_ORDER_MARK))
-      this.#known.splice(0, this.#known.length, start.subarray(BYTE_ORDER_MARK.length));
+      this.#peekedChunks.splice(0, this.#peekedChunks.length, start.subarray(BYTE_ORDER_MARK.length));
   }
 
   /** Returns the first LF, CRLF or CR outside quotes. The default is LF. */
@@ -48,7 +48,7 @@ export class InputFile {
 
   /** Returns the next chunk, or undefined at the end. */
   async next(): Promise<Uint8Array | undefined> {
-    return this.#known.shift() ?? this.#source.next();
+    return this.#peekedChunks.shift() ?? this.#source.next();
   }
 }
 

@@ -10,15 +10,15 @@ import type { FileFormat } from './file-format.ts';
 import { type ValueText, valueText, type Warn } from './file-values.ts';
 import { type IsWide, wideCharacters } from './multibyte-characters.ts';
 
-const PIECE_CHARACTERS = 1024 * 1024;
+const CHUNK_CHARACTERS = 1024 * 1024;
 /** These characters have a special meaning after the escape character. */
-const MEANT_BY_ESCAPES = new Set('ntrb0ZN');
-const IN_NUMBERS = new Set('.0123456789e+-');
+const ESCAPE_LETTERS = new Set('ntrb0ZN');
+const NUMERIC_CHARACTERS = new Set('.0123456789e+-');
 const NUMBERS: ReadonlySet<FieldType['class']> = new Set(['int', 'real', 'decimal']);
 /** Columns of that length have no fixed width. */
 const LONG_COLUMN_BYTES = 2 ** 24;
 /** Character sets without single-byte characters. Their strings are not escaped. */
-const WITHOUT_BYTES = /^(ucs2|utf16|utf16le|utf32)$/;
+const WIDE_CHARSETS = /^(ucs2|utf16|utf16le|utf32)$/;
 
 interface OutColumn {
   readonly text: ValueText;
@@ -61,7 +61,7 @@ export class OutfileRows {
     this.#lineEnd = lineTerminator === '' ? fieldTerminator : lineTerminator;
     this.#escape = format.escape.charAt(0);
     const separator = (format.enclosure || fieldTerminator).charAt(0);
-    this.#doubled = MEANT_BY_ESCAPES.has(separator) ? separator : undefined;
+    this.#doubled = ESCAPE_LETTERS.has(separator) ? separator : undefined;
     const isAmbiguous = this.#isAmbiguous(columns, separator);
     if (isAmbiguous) warn(sqlErrors.ambiguousFieldTerminator());
     const target = charset?.name === 'binary' ? undefined : charset;
@@ -70,12 +70,12 @@ export class OutfileRows {
     this.#columns = columns.map((column, i) => {
       const { type } = column;
       const isEnclosed = format.enclosure !== '' && (isText(type) || !format.isOptional || fieldTerminator === '');
-      const escapes = this.#escape !== '' && (isText(type) || IN_NUMBERS.has(separator));
+      const escapes = this.#escape !== '' && (isText(type) || NUMERIC_CHARACTERS.has(separator));
       const written = target ?? type.charset;
       return {
         text: valueText(column, target, warn),
         isEnclosed,
-        special: escapes && !WITHOUT_BYTES.test(written.name) ? this.#special(isEnclosed, isAmbiguous) : undefined,
+        special: escapes && !WIDE_CHARSETS.test(written.name) ? this.#special(isEnclosed, isAmbiguous) : undefined,
         isWide: wideCharacters(written.name),
         width: isFixed ? widths[i] : undefined,
       };
@@ -88,9 +88,9 @@ export class OutfileRows {
     const looked = long < 0 ? columns : columns.slice(0, long);
     const hasTexts = looked.some(({ type }) => isText(type));
     const hasNumbers = looked.some(({ type }) => !isText(type));
-    if (enclosure === '' && this.#doubled !== undefined && (hasTexts || IN_NUMBERS.has(separator))) return true;
+    if (enclosure === '' && this.#doubled !== undefined && (hasTexts || NUMERIC_CHARACTERS.has(separator))) return true;
     const hasBareNumbers = hasNumbers && (isOptional || enclosure === '');
-    return hasBareNumbers && IN_NUMBERS.has(fieldTerminator.charAt(0));
+    return hasBareNumbers && NUMERIC_CHARACTERS.has(fieldTerminator.charAt(0));
   }
 
   #special(isEnclosed: boolean, isAmbiguous: boolean): RegExp {
@@ -110,7 +110,7 @@ export class OutfileRows {
       this.#row++;
       const fields = this.#columns.map((column, i) => this.#field(column, columns[i]?.values[row] ?? null));
       lines += lineStart + fields.join(fieldTerminator) + this.#lineEnd;
-      if (lines.length < PIECE_CHARACTERS) continue;
+      if (lines.length < CHUNK_CHARACTERS) continue;
       yield lines;
       lines = '';
     }

@@ -35,13 +35,13 @@ export class TextSource implements RowSource {
     for (let piece = await this.#file.next(); piece !== undefined; piece = await this.#file.next()) {
       this.#reader.push(Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength).toString('latin1'));
       if (this.#reader.unreadBytes > MAX_FILE_ROW_BYTES) throw sqlErrors.netPacketTooLarge();
-      await this.#takeWhole(take);
+      await this.#emitCompleteRows(take);
     }
     this.#reader.end();
-    await this.#takeWhole(take);
+    await this.#emitCompleteRows(take);
   }
 
-  async #takeWhole(take: (row: SourceRow) => Promise<void> | undefined): Promise<void> {
+  async #emitCompleteRows(take: (row: SourceRow) => Promise<void> | undefined): Promise<void> {
     for (let row = this.#reader.next(); row !== undefined; row = this.#reader.next()) {
       const wait = take(row);
       if (wait !== undefined) await wait;

@@ -15,9 +15,9 @@ import {
 import { type FileContents, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 
-type Refusal = (path: string, cause: OutsideFileError) => SqlError;
+type FileErrorMapper = (path: string, cause: OutsideFileError) => SqlError;
 
-async function orRefuse<T>(path: string, refusal: Refusal, work: Promise<T>): Promise<T> {
+async function mapFileError<T>(path: string, refusal: FileErrorMapper, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
@@ -43,11 +43,11 @@ export class ServerFiles {
   /** Opens a file for sequential reading. Throws 1290, 13, 1085 or 29. Reads may throw error 2. */
   async open(name: string): Promise<SourceFile> {
     const path = await this.#allowed(name);
-    const { kind } = await orRefuse(path, sqlErrors.cannotGetStat, this.#files.describe(path));
+    const { kind } = await mapFileError(path, sqlErrors.cannotGetStat, this.#files.describe(path));
     if (kind === 'other') throw sqlErrors.textFileNotReadable(path);
-    const file = await orRefuse(path, sqlErrors.fileNotFound, this.#files.open(path));
+    const file = await mapFileError(path, sqlErrors.fileNotFound, this.#files.open(path));
     return {
-      next: () => orRefuse(path, sqlErrors.cannotReadFile, file.next()),
+      next: () => mapFileError(path, sqlErrors.cannotReadFile, file.next()),
       close: () => file.close(),
     };
   }
@@ -55,12 +55,12 @@ export class ServerFiles {
   /** Opens a file for random access. Throws like `open`, and also rejects pipes. */
   async openRandomAccess(name: string): Promise<RandomAccessFile> {
     const path = await this.#allowed(name);
-    const { kind } = await orRefuse(path, sqlErrors.cannotGetStat, this.#files.describe(path));
+    const { kind } = await mapFileError(path, sqlErrors.cannotGetStat, this.#files.describe(path));
     if (kind !== 'regular') throw sqlErrors.textFileNotReadable(path);
-    const file = await orRefuse(path, sqlErrors.fileNotFound, this.#files.openRandomAccess(path));
+    const file = await mapFileError(path, sqlErrors.fileNotFound, this.#files.openRandomAccess(path));
     return {
       sizeBytes: file.sizeBytes,
-      read: (offset, length) => orRefuse(path, sqlErrors.cannotReadFile, file.read(offset, length)),
+      read: (offset, length) => mapFileError(path, sqlErrors.cannotReadFile, file.read(offset, length)),
       close: () => file.close(),
     };
   }
@@ -79,10 +79,10 @@ export class ServerFiles {
 
   /** `path` must come from `placeFor`. Throws error 1, and writes may throw error 3. */
   async create(path: string): Promise<NewFile> {
-    const file = await orRefuse(path, sqlErrors.cannotCreateFile, this.#files.create(path));
+    const file = await mapFileError(path, sqlErrors.cannotCreateFile, this.#files.create(path));
     return {
-      append: (bytes) => orRefuse(path, sqlErrors.cannotWriteFile, file.append(bytes)),
-      close: () => orRefuse(path, sqlErrors.cannotWriteFile, file.close()),
+      append: (bytes) => mapFileError(path, sqlErrors.cannotWriteFile, file.append(bytes)),
+      close: () => mapFileError(path, sqlErrors.cannotWriteFile, file.close()),
     };
   }
 

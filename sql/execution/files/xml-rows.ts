@@ -58,7 +58,7 @@ export class XmlReader implements RowReader {
   /**
    * The amount of input required before an incomplete token is parsed again. This avoids quadratic time on long values.
    */
-  #wantedBytes = 0;
+  #minBufferedBytes = 0;
   #level = 0;
   #values: readonly XmlValue[] = [];
   /** The element and attribute names that are waiting for a value. */
@@ -87,13 +87,13 @@ export class XmlReader implements RowReader {
   }
 
   next(): FileRow | undefined {
-    if (!this.#isLast && this.unreadBytes < this.#wantedBytes) return undefined;
-    this.#wantedBytes = 0;
+    if (!this.#isLast && this.unreadBytes < this.#minBufferedBytes) return undefined;
+    this.#minBufferedBytes = 0;
     while (this.#at < this.#text.length) {
       const step = this.#step();
       if (step === 'wait') {
         if (this.#isLast) this.#at = this.#text.length;
-        this.#wantedBytes = 2 * this.unreadBytes;
+        this.#minBufferedBytes = 2 * this.unreadBytes;
         return undefined;
       }
       if (step === 'on') continue;
@@ -114,7 +114,7 @@ export class XmlReader implements RowReader {
   #step(): Step {
     switch (this.#text[this.#at]) {
       case '<':
-        if (this.#mayBecome(COMMENT, this.#at)) return 'wait';
+        if (this.#isPartialMatch(COMMENT, this.#at)) return 'wait';
         return this.#text.startsWith(COMMENT, this.#at) ? this.#comment() : this.#openElement(this.#at + 1);
       case '>':
         return this.#content();
@@ -134,7 +134,7 @@ export class XmlReader implements RowReader {
   }
 
   /** Returns whether more input is needed to know if `mark` starts at `at`. */
-  #mayBecome(mark: string, at: number): boolean {
+  #isPartialMatch(mark: string, at: number): boolean {
     const left = this.#text.length - at;
     return !this.#isLast && left < mark.length && this.#text.startsWith(mark.slice(0, left), at);
   }
@@ -214,7 +214,7 @@ export class XmlReader implements RowReader {
         this.#at = this.#text.length;
         return 'on';
       }
-      if (read === undefined || this.#mayBecome(CDATA, read.end)) return 'wait';
+      if (read === undefined || this.#isPartialMatch(CDATA, read.end)) return 'wait';
       value += read.value;
       end = read.end;
       if (!this.#text.startsWith(CDATA, end)) break;

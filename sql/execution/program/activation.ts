@@ -15,7 +15,7 @@ import {
   type HandlerScope,
 } from './conditions.ts';
 import type { Cursor } from './cursor.ts';
-import { isFinal, type ProgramHost } from './program-host.ts';
+import { isUncatchable, type ProgramHost } from './program-host.ts';
 import type { Variable } from './variable-names.ts';
 
 /** One instruction of a compiled program. It returns the index of the next step. */
@@ -48,7 +48,7 @@ export interface ActiveHandler {
 }
 
 /** The number of steps between two checks for cancellation and yielding. */
-const STEPS_PER_LOOK = 256;
+const STEPS_PER_YIELD_CHECK = 256;
 
 export class Activation {
   readonly host: ProgramHost;
@@ -101,12 +101,12 @@ export class Activation {
     const { steps } = this.#code;
     let at = first;
     while (at < steps.length) {
-      if (++this.#steps % STEPS_PER_LOOK === 0) {
+      if (++this.#steps % STEPS_PER_YIELD_CHECK === 0) {
         const pause = this.host.pause();
         if (pause !== undefined) return pause.then(() => this.#runFrom(at));
       }
       const next = this.#step(at);
-      if (isPromise(next)) return this.#goOn(at, next);
+      if (isPromise(next)) return this.#continueAsync(at, next);
       at = next;
     }
   }
@@ -124,7 +124,7 @@ export class Activation {
   }
 
   /** Continues asynchronously in a loop, so that a long program does not build a long promise chain. */
-  async #goOn(first: number, pending: Promise<number>): Promise<void> {
+  async #continueAsync(first: number, pending: Promise<number>): Promise<void> {
     let at = first;
     let waiting = pending;
     for (;;) {
@@ -137,7 +137,7 @@ export class Activation {
       await this.host.pause();
       for (;;) {
         if (at >= this.#code.steps.length) return;
-        if (++this.#steps % STEPS_PER_LOOK === 0) await this.host.pause();
+        if (++this.#steps % STEPS_PER_YIELD_CHECK === 0) await this.host.pause();
         const next = this.#step(at);
         if (isPromise(next)) {
           waiting = next;
@@ -157,7 +157,7 @@ export class Activation {
 
   /** Returns the first step of the handler for an error, or rethrows it if there is none. */
   #handle(error: unknown, at: number): number {
-    if (!(error instanceof SqlError) || isFinal(error.errno)) throw error;
+    if (!(error instanceof SqlError) || isUncatchable(error.errno)) throw error;
     const condition = conditionOf(error);
     const handler = findHandler(this.#code.scopes[at], condition);
     if (handler === undefined) throw error;

@@ -67,7 +67,7 @@ export class BodyCompiler {
   constructor(context: BodyContext) {
     this.context = context;
     if (context.rows !== undefined) {
-      context.rows.keep = (variable) => this.#keep(variable);
+      context.rows.keep = (variable) => this.#allocateVariable(variable);
     }
   }
 
@@ -108,12 +108,12 @@ export class BodyCompiler {
   declare(name: string, type: FieldType, isUntyped = false): Variable {
     const key = name.toLowerCase();
     if (this.#names.variables.has(key)) throw sqlErrors.spDupVar(name);
-    const variable = this.#keep({ name, type, isUntyped });
+    const variable = this.#allocateVariable({ name, type, isUntyped });
     this.#names.variables.set(key, variable);
     return variable;
   }
 
-  #keep(declared: Pick<Variable, 'name' | 'type' | 'isUntyped'>): Variable {
+  #allocateVariable(declared: Pick<Variable, 'name' | 'type' | 'isUntyped'>): Variable {
     const variable = { ...declared, slot: this.#variables.length, sentType: sentTypeOf(declared.type) };
     this.#variables.push(variable);
     return variable;
@@ -133,7 +133,7 @@ export class BodyCompiler {
     return at;
   }
 
-  #place(target: Target): void {
+  #bindJumpTarget(target: Target): void {
     target.at = this.#steps.length;
   }
 
@@ -142,7 +142,7 @@ export class BodyCompiler {
   }
 
   /** Emits a step that falls through if the condition is true, and otherwise jumps to `otherwise`. */
-  #unless(node: ast.Expression, otherwise: Target, end: Target): void {
+  #jumpUnless(node: ast.Expression, otherwise: Target, end: Target): void {
     const condition = new BodyCondition(node, this.source, this.names);
     const after = this.nextStep;
     const choose = (isTrue: boolean): number => (isTrue ? after : otherwise.at);
@@ -214,7 +214,7 @@ export class BodyCompiler {
     this.#handlers = outer;
     this.#names = names;
     if (node.label !== undefined) this.#labels = this.#labels.slice(0, -1);
-    this.#place(end);
+    this.#bindJumpTarget(end);
   }
 
   #branches(node: ast.IfStatement | ast.CaseStatement): void {
@@ -241,10 +241,10 @@ export class BodyCompiler {
     }
     for (const { when, statements } of node.branches) {
       const next: Target = { at: 0 };
-      this.#unless(conditionOf(when), next, end);
+      this.#jumpUnless(conditionOf(when), next, end);
       this.#compileAll(statements);
       this.#jump(end);
-      this.#place(next);
+      this.#bindJumpTarget(next);
     }
     if (node.otherwise !== undefined) this.#compileAll(node.otherwise);
     else if (node.kind === 'case-statement') {
@@ -254,19 +254,19 @@ export class BodyCompiler {
       this.emit(fail, 'expression', end);
     }
     this.#names = names;
-    this.#place(end);
+    this.#bindJumpTarget(end);
   }
 
   #loop(node: ast.LoopStatement): void {
     const start: Target = { at: this.#steps.length };
     const end: Target = { at: 0 };
     if (node.label !== undefined) this.#enterLabel(node.label, start, end);
-    if (node.kind === 'while' && node.condition !== undefined) this.#unless(node.condition, end, end);
+    if (node.kind === 'while' && node.condition !== undefined) this.#jumpUnless(node.condition, end, end);
     this.#compileAll(node.statements);
-    if (node.kind === 'repeat' && node.condition !== undefined) this.#unless(node.condition, start, end);
+    if (node.kind === 'repeat' && node.condition !== undefined) this.#jumpUnless(node.condition, start, end);
     else this.#jump(start);
     if (node.label !== undefined) this.#labels = this.#labels.slice(0, -1);
-    this.#place(end);
+    this.#bindJumpTarget(end);
   }
 
   // ---- labels ---------------------------------------------------------------------------------------------------------
@@ -376,7 +376,7 @@ export class BodyCompiler {
     this.compile(node.body);
     this.#labels = labels;
     this.emit((run) => run.leaveHandler(), 'silent');
-    this.#place(after);
+    this.#bindJumpTarget(after);
     return handler;
   }
 

@@ -99,14 +99,15 @@ export class BodyExpression {
   bound({ host, types }: Activation): BoundExpression | undefined {
     if (this.#query !== undefined) return undefined;
     const { settings } = host;
-    if (this.#bound !== undefined && this.#settings === settings && this.#holds(host, types)) return this.#bound;
+    if (this.#bound !== undefined && this.#settings === settings && this.#isBindingValid(host, types))
+      return this.#bound;
     this.#types = this.#typesNow(host, types);
     this.#settings = settings;
     this.#bound = this.#bind(host, types);
     return this.#bound;
   }
 
-  #holds(host: ProgramHost, types: readonly FieldType[]): boolean {
+  #isBindingValid(host: ProgramHost, types: readonly FieldType[]): boolean {
     if (this.#readsSystemVariables) return false;
     if (this.#userVariables.length === 0 && this.#untyped.length === 0) return true;
     return this.#typesNow(host, types).every((type, i) => type === this.#types[i]);

@@ -50,7 +50,7 @@ function expressionOf(compiler: BodyCompiler, node: ast.Expression): BodyExpress
 }
 
 /** Returns an expression with strict conversion, for a value that is assigned to a variable. */
-function strictly(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
+function strictExpressionOf(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
   return new BodyExpression(node, compiler.source, compiler.names, true);
 }
 
@@ -101,7 +101,7 @@ function compileNamed(
   const variable = scope === undefined ? compiler.names.scope.variable(name) : undefined;
   if (variable !== undefined) {
     if (value === 'default') throw sqlErrors.parseError('DEFAULT', 1);
-    compiler.setVariable(variable, strictly(compiler, named(compiler, value)));
+    compiler.setVariable(variable, strictExpressionOf(compiler, named(compiler, value)));
     return;
   }
   compiler.context.checkVariable?.(name);
@@ -138,7 +138,7 @@ function compileRowAssignment(
   if (word === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
   const variable = rows.assigned(column);
   if (rows.time === 'AFTER') throw sqlErrors.trgCantChangeRow('NEW', 'after ');
-  compiler.setVariable(variable, strictly(compiler, value));
+  compiler.setVariable(variable, strictExpressionOf(compiler, value));
 }
 
 function emitEvaluation(

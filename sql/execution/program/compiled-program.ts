@@ -177,7 +177,7 @@ export function runEvent({ code }: CompiledProgram, host: ProgramHost): ValueOrP
 }
 
 /** Compiles a single statement that normally appears in programs, such as SIGNAL, as a body of its own. */
-export function compileAlone(
+export function compileStandalone(
   statement: Statement,
   source: Buffer,
 ): { readonly run: (host: ProgramHost) => ValueOrPromise<void> } {

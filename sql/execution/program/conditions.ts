@@ -68,7 +68,7 @@ export interface HandlerScope {
 }
 
 /** Ranks a match: 3 for an error number, 2 for a SQLSTATE, 1 for a class, and 0 for no match. */
-function fitOf(handled: HandledCondition, { errno, sqlState, level }: Condition): number {
+function matchSpecificity(handled: HandledCondition, { errno, sqlState, level }: Condition): number {
   switch (handled.kind) {
     case 'errno':
       return handled.errno === errno ? 3 : 0;
@@ -89,7 +89,7 @@ export function findHandler(scope: HandlerScope | undefined, condition: Conditio
     let best = 0;
     for (const handler of at.handlers) {
       for (const handled of handler.conditions) {
-        const fit = fitOf(handled, condition);
+        const fit = matchSpecificity(handled, condition);
         if (fit > best) [best, found] = [fit, handler];
       }
     }

@@ -75,6 +75,6 @@ export interface ProgramHost {
 }
 
 /** Returns whether no handler can catch the error, so that it ends the program and the calling statement. */
-export function isFinal(errno: number): boolean {
+export function isUncatchable(errno: number): boolean {
   return errno === 1317 || errno === 3024;
 }

@@ -136,16 +136,16 @@ export interface DefinedTable {
 /** Returns the tables of one virtual schema, in definition order. */
 export function parseTables(lines: string, schemaNumber: number): readonly DefinedTable[] {
   const databaseId = virtualDatabaseId(schemaNumber);
-  const tables: ReadTable[] = [];
+  const tables: LazyParsedTable[] = [];
   for (const line of lines.split('\n')) {
     if (line === '') continue;
     if (line.startsWith(' ')) defined(tables.at(-1), 'a table line comes first').lines.push(line);
-    else tables.push(new ReadTable(line, (databaseId + 1 + tables.length) as TableId, databaseId));
+    else tables.push(new LazyParsedTable(line, (databaseId + 1 + tables.length) as TableId, databaseId));
   }
   return tables;
 }
 
-class ReadTable implements DefinedTable {
+class LazyParsedTable implements DefinedTable {
   readonly name: string;
   readonly lines: string[] = [];
   readonly #id: TableId;

@@ -22,7 +22,7 @@ export const SYS_DEFINER = 'mysql.sys@localhost';
 
 const COLUMN = /^ {2}(\S+) (.+?)(?: (?:as (time|bytes|text|path)|(in x\$)))? = (.*)$/s;
 
-const FOR_PEOPLE = {
+const HUMAN_READABLE_FORMATS = {
   time: ['varchar(11)', 'format_pico_time'],
   bytes: ['varchar(11)', 'format_bytes'],
   text: ['longtext COLLATE utf8mb4_0900_ai_ci', 'sys.format_statement'],
@@ -41,7 +41,7 @@ function readColumn(line: string, isForPeople: boolean): ViewColumn | undefined 
   if (!isForPeople) return { name, type, expression };
   if (onlyRaw !== undefined) return undefined;
   if (kind === undefined) return { name, type, expression };
-  const [shownType, format] = FOR_PEOPLE[kind as keyof typeof FOR_PEOPLE];
+  const [shownType, format] = HUMAN_READABLE_FORMATS[kind as keyof typeof HUMAN_READABLE_FORMATS];
   return { name, type: shownType, expression: `${format}(${expression})` };
 }
 

@@ -158,7 +158,7 @@ export class BindContext {
   #callsStoredFunctions: boolean | undefined;
   readonly #steps: BinderSteps;
   /** What the session's own account needs, as opposed to the definer of a view. */
-  readonly #sessionNeeds: Need[];
+  readonly #invokerPrivileges: Need[];
   /** The ids of the stored tables that the statement uses, directly or through views. */
   readonly namedTables = new Set<number>();
   /** The statement changes rows, and so locks those that it reads. */
@@ -180,7 +180,7 @@ export class BindContext {
   constructor(environment: PlanEnvironment, steps: BinderSteps) {
     this.#environment = environment;
     this.#steps = steps;
-    this.#sessionNeeds = environment.needs;
+    this.#invokerPrivileges = environment.needs;
     this.#slot = environment.parameterTypes.length;
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
@@ -215,7 +215,7 @@ export class BindContext {
     outer.needs.push({ kind: 'view', ...view, needs });
     // A grant on today's view says nothing about what an earlier definition showed.
     if (this.#isRedefined(view.database, view.view))
-      this.#sessionNeeds.push({ kind: 'view', ...view, definer: undefined, needs });
+      this.#invokerPrivileges.push({ kind: 'view', ...view, definer: undefined, needs });
     return this.#within({ ...outer, ...settings, needs, catalog: outer.catalog.stored }, bind);
   }
 
@@ -236,7 +236,7 @@ export class BindContext {
   /** A grant on a view does not cover the table that had its name earlier, whose columns or rows the view may be there to hide. */
   needsReplacedTable(table: GuardedTable | undefined): void {
     if (table !== undefined && this.#isRedefined(table.database, table.table))
-      this.#sessionNeeds.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
+      this.#invokerPrivileges.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
   }
 
   /** Runs `bind` with the tables and views of an earlier time. */
@@ -369,16 +369,16 @@ export class BindContext {
   }
 
   bindView(view: TableInfo, database: string): BoundQuery {
-    return this.#belowView(view, database, () => this.#steps.view(this, view, database));
+    return this.#insideView(view, database, () => this.#steps.view(this, view, database));
   }
 
   bindMergedView(view: TableInfo, relation: Relation): ReturnType<BinderSteps['mergedView']> {
     const { mergedViews } = this;
     if (mergedViews === undefined) return undefined;
-    return this.#belowView(view, relation.database, () => this.#steps.mergedView(this, view, relation, mergedViews));
+    return this.#insideView(view, relation.database, () => this.#steps.mergedView(this, view, relation, mergedViews));
   }
 
-  #belowView<T>(view: TableInfo, database: string, bind: () => T): T {
+  #insideView<T>(view: TableInfo, database: string, bind: () => T): T {
     if (this.#viewDepth >= MAX_VIEW_DEPTH) throw sqlErrors.viewRecursive(database, view.name);
     this.#viewDepth++;
     try {

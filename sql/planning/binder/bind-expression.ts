@@ -80,7 +80,7 @@ export interface HavingColumns {
 }
 
 /** The clauses whose subqueries may reference select list aliases. */
-const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
+const CLAUSES_EXPOSING_ALIASES: ReadonlySet<ClauseName> = new Set([
   'field list',
   'group statement',
   'having clause',
@@ -426,7 +426,7 @@ export class ExpressionBinder implements EnclosingClause {
    * subquery.
    */
   findAlias(reference: ast.ColumnReference, from: ClauseName): Expression | undefined {
-    const found = LENDS_ALIASES.has(this.clause) ? this.#aliased(reference) : undefined;
+    const found = CLAUSES_EXPOSING_ALIASES.has(this.clause) ? this.#aliased(reference) : undefined;
     if (found === undefined) {
       if (reference.table === undefined) this.block.aliases.refuseComing(reference.name.name);
       return undefined;

@@ -51,7 +51,7 @@ export function frameKey(binder: ExpressionBinder, frame: ast.WindowFrame | unde
   return hasOffset ? asLocalTime(key) : key;
 }
 
-const PLACES: Readonly<Record<ast.FrameBound['kind'], number>> = {
+const BOUND_ORDER: Readonly<Record<ast.FrameBound['kind'], number>> = {
   'unbounded-preceding': 0,
   preceding: 1,
   'current-row': 2,
@@ -62,7 +62,7 @@ const PLACES: Readonly<Record<ast.FrameBound['kind'], number>> = {
 function checkEnds(name: string, start: ast.FrameBound, end: ast.FrameBound): void {
   if (start.kind === 'unbounded-following') throw sqlErrors.windowFrameStartIllegal(name);
   if (end.kind === 'unbounded-preceding') throw sqlErrors.windowFrameEndIllegal(name);
-  if (PLACES[start.kind] > PLACES[end.kind]) throw sqlErrors.windowFrameIllegal(name);
+  if (BOUND_ORDER[start.kind] > BOUND_ORDER[end.kind]) throw sqlErrors.windowFrameIllegal(name);
 }
 
 /** Validates a frame offset: a row count for ROWS, or a distance from the ORDER BY value for RANGE. */

@@ -296,7 +296,7 @@ function bindDerived(
     ? newBlock({ ...block, scope: left?.scope ?? FromScope.empty }, block.ctes)
     : siblingBlock(block, block.ctes);
   const query = roundMaterialized(context, reference.query, context.bindQuery(reference.query, inner));
-  const bound = keptRows(context, reference, query);
+  const bound = materializedRows(context, reference, query);
   for (const uid of inner.correlated) block.correlated.add(uid);
   if (left !== undefined) for (const column of left.scope.columns) block.correlated.delete(column.uid);
   const relation = { alias: reference.alias.name, database: '' };
@@ -305,7 +305,7 @@ function bindDerived(
   return { plan: bound.plan, scope: derivedScope(bound, names, relation) };
 }
 
-function keptRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
+function materializedRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
   if (!isMaterializedQuery(query, bound)) return bound;
   const definition: CteDefinition = { name: alias.name, plan: bound.plan, references: 1, isKept: true };
   const output = withOwnUids(context, bound.output);

@@ -96,7 +96,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const source = withOwnRows(node.source);
   const isEmpty = source.kind === 'rows' && !hasColumns(node) && (source.plain?.width ?? source.rows[0]?.length) === 0;
   const offsets = isEmpty ? [] : targetOffsets(node, target);
-  needsWritten(context, named, hasColumns(node) ? offsets : []);
+  requireWritePrivileges(context, named, hasColumns(node) ? offsets : []);
   if (target.isView && !node.ignore) checkViewDefaults(environment, target, offsets);
   let logical: LogicalPlan | undefined;
   let sourceItems: readonly Expression[] = [];
@@ -229,12 +229,12 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
   const { database, table, named } = target;
   const hasOnlyVariables = columns?.length === 0;
   const offsets = hasOnlyVariables ? [] : targetOffsets({ columns }, target);
-  if (!hasOnlyVariables) needsWritten(context, named, columns === undefined ? [] : offsets);
+  if (!hasOnlyVariables) requireWritePrivileges(context, named, columns === undefined ? [] : offsets);
   context.reserveUids(table.columns.length);
   const binder = rowBinder(context, tableScope(named, named.table.name, 0), defaultsOf(context, named));
   const sets = node.assignments.map((assignment) => {
     const offset = columnOffset(named.table, assignment.column);
-    needsWritten(context, named, [offset]);
+    requireWritePrivileges(context, named, [offset]);
     return { offset, value: bindItem(binder, assignment.value, table, offset) };
   });
   const replace = node.duplicates === 'replace';
@@ -264,7 +264,11 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
 }
 
 /** Requires INSERT on the given columns. An empty `offsets` means all columns. */
-function needsWritten(context: BindContext, { database, table }: WriteTarget, offsets: readonly number[]): void {
+function requireWritePrivileges(
+  context: BindContext,
+  { database, table }: WriteTarget,
+  offsets: readonly number[],
+): void {
   const isWildcard = offsets.length === 0;
   for (const { name, offset } of table.columns) {
     if (isWildcard || offsets.includes(offset)) {
@@ -296,16 +300,16 @@ export function columnOffset(table: TableInfo, reference: ast.ColumnReference): 
   return column.offset;
 }
 
-type OwnRows = Pick<BoundInsert, 'rowCount' | 'plainRows' | 'rows'>;
+type ValuesRows = Pick<BoundInsert, 'rowCount' | 'plainRows' | 'rows'>;
 
-const NO_ROWS: OwnRows = { rowCount: 0, plainRows: undefined, rows: [] };
+const NO_ROWS: ValuesRows = { rowCount: 0, plainRows: undefined, rows: [] };
 
 function* bindRows(
   context: BindContext,
   { plain, rows }: Extract<ast.InsertSource, { kind: 'rows' }>,
   target: WriteTarget,
   offsets: readonly number[],
-): Steps<OwnRows> {
+): Steps<ValuesRows> {
   const { table } = target;
   const binder = rowBinder(context, tableScope(target, table.name, 0), defaultsOf(context, target));
   const bindRow = (row: readonly ast.Expression[], at: number): InsertItem[] => {

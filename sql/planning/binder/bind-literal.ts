@@ -39,7 +39,7 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
   if (node.kind === 'parameter') {
     context.usedSlots.add(node.index);
     const given = context.environment.parameterTypes[node.index];
-    const type = given === undefined ? unknownParameterType(context) : markerType(given, context);
+    const type = given === undefined ? unknownParameterType(context) : placeholderType(given, context);
     return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
   }
   if ('slot' in node && node.slot >= 0) {
@@ -69,7 +69,7 @@ function isParameterisable(node: LiteralNode): boolean {
 }
 
 /** A string parameter has the connection's character set, even if it came from a variable with another one. */
-function markerType(type: FieldType, { environment }: BindContext): FieldType {
+function placeholderType(type: FieldType, { environment }: BindContext): FieldType {
   const { collationConnection } = environment;
   const isOther = type.class === 'string' && type.collation.name !== collationConnection.name;
   return isOther ? fieldTypes.varchar(type.length, collationConnection) : type;
@@ -145,7 +145,7 @@ const doubleType: FieldType = { ...fieldTypes.double(), nullable: false };
 const booleanType: FieldType = { ...fieldTypes.bigint(), length: 1, nullable: false };
 const nullType: FieldType = { ...fieldTypes.null(), nullable: true };
 const textTypes = new WeakMap<Collation, FieldType[]>();
-const MAX_KEPT_LENGTH = 1024;
+const MAX_CACHED_LENGTH = 1024;
 
 function integerType(unsigned: boolean, digits: number): FieldType {
   const known = integerTypes[unsigned ? 'unsigned' : 'signed'];
@@ -160,7 +160,7 @@ function decimalType(precision: number, scale: number): FieldType {
 }
 
 function textType(length: number, collation: Collation): FieldType {
-  if (length > MAX_KEPT_LENGTH) return { ...fieldTypes.varchar(length, collation), nullable: false };
+  if (length > MAX_CACHED_LENGTH) return { ...fieldTypes.varchar(length, collation), nullable: false };
   let known = textTypes.get(collation);
   if (known === undefined) textTypes.set(collation, (known = []));
   return (known[length] ??= { ...fieldTypes.varchar(length, collation), nullable: false });
@@ -173,7 +173,7 @@ const BIGINT_DIGITS = 19;
  * irrelevant.
  */
 export function bareLiteralTypes({ environment }: BindContext): Readonly<Record<'integer' | 'text', FieldType>> {
-  const text = textType(MAX_KEPT_LENGTH, environment.collationConnection);
+  const text = textType(MAX_CACHED_LENGTH, environment.collationConnection);
   return { integer: integerType(false, BIGINT_DIGITS), text };
 }
 

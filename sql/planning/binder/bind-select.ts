@@ -26,11 +26,11 @@ import {
   splitApplies,
   usedBy,
 } from './block-expressions.ts';
-import { needingPlace } from './evaluation-order.ts';
+import { orderSensitiveApplies } from './evaluation-order.ts';
 import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { finishSelect } from './finish-select.ts';
 import { groupBlock } from './grouping.ts';
-import { obeyHints } from './optimizer-hints.ts';
+import { applyHints } from './optimizer-hints.ts';
 import type { ColumnOrigin } from './scope.ts';
 import { whereConditions } from './where-conditions.ts';
 
@@ -52,7 +52,7 @@ interface Stages {
 
 export function bindSelect(context: BindContext, block: Block, node: ast.Select, tail: QueryTail): BoundQuery {
   const bound = bindFrom(context, block, node.from, tail.locking);
-  const from = { ...bound, plan: obeyHints(bound.plan, node, context) };
+  const from = { ...bound, plan: applyHints(bound.plan, node, context) };
   block.scope = from.scope;
   const { leadingSelect } = context;
   if (node.calcFoundRows && leadingSelect !== undefined && leadingSelect !== node) {
@@ -195,14 +195,14 @@ function impliedName(text: string): string {
 }
 
 /** The information_schema tables that are not implemented as views in MySQL. */
-const TABLES_OF_SERVER =
+const NON_VIEW_SYSTEM_TABLES =
   /^(innodb_(?!datafiles|fields|foreign_cols|tablespaces_brief).*|role_.*_grants|(applicable|enabled)_roles|(column|schema|table|user)_privileges|collations|engines|optimizer_trace|plugins|processlist|profiling)$/i;
 
 /**
  * Columns of information_schema views keep their own spelling in the result, regardless of how the query spells them.
  */
-function namesItself(origin: ColumnOrigin | undefined): boolean {
-  return origin?.database.toLowerCase() === 'information_schema' && !TABLES_OF_SERVER.test(origin.table);
+function keepsDeclaredSpelling(origin: ColumnOrigin | undefined): boolean {
+  return origin?.database.toLowerCase() === 'information_schema' && !NON_VIEW_SYSTEM_TABLES.test(origin.table);
 }
 
 function bindSelectItem(block: Block, item: ast.SelectExpression, binder: ExpressionBinder): SelectItem {
@@ -218,7 +218,7 @@ function bindSelectItem(block: Block, item: ast.SelectExpression, binder: Expres
     return { expression, name, table: '', origin: undefined, isExtreme };
   }
   const source = block.scope.find(item.expression, 'field list');
-  const isNamed = source !== undefined && item.alias === undefined && namesItself(source.origin);
+  const isNamed = source !== undefined && item.alias === undefined && keepsDeclaredSpelling(source.origin);
   return {
     expression,
     name: isNamed ? source.name : item.name,
@@ -251,7 +251,7 @@ function bindGroupBy(
     if (ordinal !== undefined) context.fixLiteral(expression);
     const bound =
       ordinal === undefined
-        ? (selectedAmongTwins(options.block, expression) ?? binder.bind(expression))
+        ? (resolveAmbiguousColumn(options.block, expression) ?? binder.bind(expression))
         : items[ordinal - 1]?.expression;
     if (bound === undefined) throw sqlErrors.badField(String(ordinal), clause);
     if (touches(bound, later)) throw sqlErrors.wrongGroupField(groupName(expression, items));
@@ -263,7 +263,7 @@ function bindGroupBy(
 }
 
 /** Resolves a GROUP BY column name that is ambiguous in FROM to the column in the select list. */
-function selectedAmongTwins({ scope, aliases }: Block, expression: ast.Expression): Expression | undefined {
+function resolveAmbiguousColumn({ scope, aliases }: Block, expression: ast.Expression): Expression | undefined {
   if (expression.kind !== 'column' || expression.table !== undefined) return undefined;
   const { name } = expression.name;
   return scope.isAmbiguous(name) ? aliases.find(name, 'group statement') : undefined;
@@ -357,7 +357,7 @@ function addFilter(context: BindContext, rows: PendingRows, conditions: readonly
   const { plan: child, applies } = rows;
   const [used, others] = splitApplies(applies, usedBy(conditions, []));
   const plan = select(applyPending(child, used), conditions);
-  const placed = outputUids(needingPlace(context, used, conditions).keys());
+  const placed = outputUids(orderSensitiveApplies(context, used, conditions).keys());
   if (!withOperands(conditions, used).some((condition) => readsInBranch(condition, placed)))
     return { plan, applies: others };
   // A row can pass without a result for an aliased subquery, so the select list runs that again.
@@ -372,7 +372,7 @@ function addWindows(
   applies: readonly PendingApply[],
 ): PendingRows {
   if (windows.length === 0) return { plan: child, applies };
-  const placed = needingPlace(context, applies, []);
+  const placed = orderSensitiveApplies(context, applies, []);
   const computed = new Set(windows.flatMap(({ calls }) => calls.map(({ uid }) => uid)));
   const [early, others] = partitionApplies(applies, (pending) => placed.has(pending), computed);
   let plan = applyPending(child, early);

@@ -20,7 +20,7 @@ import { routinePrivilege } from '../../schema/privilege/program-privileges.ts';
 import { databaseAt } from '../../statement/default-database.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
-import type { PlanColumn, StoredCall, WaitingFunction } from '../plan/logical-plan.ts';
+import type { AsyncSqlFunction, PlanColumn, StoredCall } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
@@ -68,7 +68,7 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
   const args = binder.with({ fixLiterals: true }).bindAll(node.args);
   const effects = functionEffects(program, catalog);
   context.hasStoredCalls = true;
-  return bindAnswer(binder, program, {
+  return bindCallResult(binder, program, {
     name: node.name,
     args,
     type: returnedType(program),
@@ -101,7 +101,7 @@ export function bindLoadFile(binder: ExpressionBinder, node: ast.FunctionCall): 
   const { name, args, type } = call;
   const isSteady = args.every((arg) => isPure(arg) && columnUids(arg).size === 0);
   if (binder.callsOnce && !isSteady) return call;
-  return bindAnswer(binder, 'load_file', { name, args, type, isForEachRow: false, hasEffects: false });
+  return bindCallResult(binder, 'load_file', { name, args, type, isForEachRow: false, hasEffects: false });
 }
 
 interface BoundCall {
@@ -113,7 +113,7 @@ interface BoundCall {
   readonly hasEffects: boolean;
 }
 
-function bindAnswer(binder: ExpressionBinder, program: WaitingFunction, call: BoundCall): Expression {
+function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, call: BoundCall): Expression {
   const { context } = binder;
   const { name, args, type, isForEachRow, hasEffects } = call;
   const selected = selectedCall(binder, program, args);
@@ -135,7 +135,7 @@ function bindAnswer(binder: ExpressionBinder, program: WaitingFunction, call: Bo
 /** Reuses a call from the select list if GROUP BY or ORDER BY repeats it. */
 function selectedCall(
   { block, clause }: ExpressionBinder,
-  program: WaitingFunction,
+  program: AsyncSqlFunction,
   args: readonly Expression[],
 ): Expression | undefined {
   if (clause !== 'group statement' && clause !== 'order clause') return undefined;

@@ -22,7 +22,7 @@ interface Subquery extends BoundQuery {
 }
 
 /** Binds a subquery nested in the binder's block, and determines whether it is correlated. */
-function bindBelow(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
+function bindNestedQuery(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
   const { context, block } = binder;
   const inner: Block = { ...newBlock(block, block.ctes), enclosing: binder };
   const bound = context.bindQuery(query, inner);
@@ -58,15 +58,15 @@ function valueColumn(column: PlanColumn): Expression {
 }
 
 export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
-  const query = bindBelow(binder, node);
+  const query = bindNestedQuery(binder, node);
   if (query.output.length !== 1) throw sqlErrors.operandColumns(1);
   const value = scalarColumns(binder, query)[0] as Expression;
-  const isNullable = !isAlwaysThere(node) || query.output[0]?.column.type.nullable !== false;
+  const isNullable = !alwaysReturnsRow(node) || query.output[0]?.column.type.nullable !== false;
   return isNullable ? value : { ...value, type: { ...value.type, nullable: false } };
 }
 
 /** Returns whether the query always returns one row, because it has no tables or conditions. */
-function isAlwaysThere({ body, limit }: ast.QueryExpression): boolean {
+function alwaysReturnsRow({ body, limit }: ast.QueryExpression): boolean {
   if (body.kind !== 'select' || limit !== undefined) return false;
   const { from, where, having, groupBy, qualify } = body;
   return from.length === 0 && [where, having, groupBy, qualify].every((clause) => clause === undefined);
@@ -100,7 +100,7 @@ function predicateOf(column: PlanColumn): Expression {
 
 export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
   const { context } = binder;
-  const query = bindBelow(binder, withoutOrder(withoutBareStar(node)));
+  const query = bindNestedQuery(binder, withoutOrder(withoutBareStar(node)));
   const type = booleanType();
   if (!query.isCorrelated) return { ...initial(binder, 'exists', query.plan, type), isPredicate: true };
   const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
@@ -142,7 +142,7 @@ export function bindQuantified(
   const left = bindOperand(binder, operand);
   const comparesRows = operator === (quantifier === 'any' ? '=' : '<>');
   if (left.length > 1 && !comparesRows) throw sqlErrors.operandColumns(1);
-  const query = bindBelow(binder, withoutOrder(queryNode));
+  const query = bindNestedQuery(binder, withoutOrder(queryNode));
   if (query.output.length !== left.length) throw sqlErrors.operandColumns(left.length);
   const right = query.output.map(({ column }) => valueColumn(column));
   // x < ALL (q) is NOT (x >= ANY (q)).
@@ -162,6 +162,6 @@ export function bindOperand(binder: ExpressionBinder, node: ast.Expression): Exp
   if (node.kind === 'row') {
     return node.items.flatMap((item) => (item.kind === 'row' ? bindOperand(binder, item) : [binder.bind(item)]));
   }
-  if (node.kind === 'subquery') return scalarColumns(binder, bindBelow(binder, node.query));
+  if (node.kind === 'subquery') return scalarColumns(binder, bindNestedQuery(binder, node.query));
   return [binder.bind(node)];
 }

@@ -46,8 +46,8 @@ export function bindView(context: BindContext, view: TableInfo, database: string
   }
 }
 
-const MISSING: ReadonlySet<number> = new Set([1049, 1054, 1146, 1305]);
+const UNKNOWN_NAME_ERRNOS: ReadonlySet<number> = new Set([1049, 1054, 1146, 1305]);
 
 function isMissingName(error: unknown): boolean {
-  return error instanceof Error && 'errno' in error && MISSING.has(error.errno as number);
+  return error instanceof Error && 'errno' in error && UNKNOWN_NAME_ERRNOS.has(error.errno as number);
 }

@@ -23,15 +23,15 @@ import { bindLimit } from './bind-limit.ts';
 import { bindWith } from './bind-query.ts';
 import { type Block, newBlock } from './block.ts';
 import {
-  changingWith,
   columnIn,
+  dependentUids,
   type MergedView,
   tablesOf,
   type ViewCheck,
   viewChecks,
   type WrittenColumn,
 } from './merged-view.ts';
-import { obeyHints } from './optimizer-hints.ts';
+import { applyHints } from './optimizer-hints.ts';
 import { valueFor } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
 import { updateValue } from './row-subquery.ts';
@@ -110,7 +110,7 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
   const bound = bindFrom(context, block, tables);
   // A write always reads the row store.
   const hints = node.hints.filter(({ name }) => name !== 'READ_FROM_STORAGE');
-  const from = { ...bound, plan: obeyHints(bound.plan, { hints }, context) };
+  const from = { ...bound, plan: applyHints(bound.plan, { hints }, context) };
   context.mergedViews = undefined;
   block.scope = from.scope;
   for (const target of node.targets ?? []) context.needsDelete(targetRelation(from.scope, target).guarded);
@@ -242,7 +242,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     if (isSingle) assigned.add(column.uid);
     return { target, offset, value: bound?.value };
   });
-  checkKeysOfTwins(targets, assignments);
+  checkSelfJoinKeyUpdate(targets, assignments);
   checkJoinViews(source, targets);
   const order = sourceTables(source);
   targets.sort((a, b) => order.indexOf(a) - order.indexOf(b));
@@ -303,7 +303,7 @@ function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void
 function checksOf(source: Source, target: DataSource, written: readonly WrittenColumn[]): readonly ViewCheck[] {
   return [...source.views.values()].flatMap((view) => {
     if (!view.tables.includes(target) || view.checked.length === 0) return [];
-    const checks = viewChecks(view, target, changingWith(source.plan, changedUids(source, written)));
+    const checks = viewChecks(view, target, dependentUids(source.plan, changedUids(source, written)));
     if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
     return checks;
   });
@@ -326,7 +326,7 @@ function changedUids({ context }: Source, written: readonly WrittenColumn[]): Se
 }
 
 /** Throws 1706 if a table is updated under two aliases and its primary key or partition key is assigned. */
-function checkKeysOfTwins(
+function checkSelfJoinKeyUpdate(
   targets: readonly DataSource[],
   assignments: readonly { readonly target: DataSource; readonly offset: number }[],
 ): void {

@@ -14,7 +14,7 @@ import { expressionsOf, mapChildren, mapOwnExpressions } from '../plan/plan-walk
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply } from './block-expressions.ts';
 import { EvaluationSteps, outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
-import { type Effects, effectsOf, isQuiet } from './subquery-effects.ts';
+import { cannotWarnOrFail, type Effects, effectsOf } from './subquery-effects.ts';
 
 export function fixEvaluationOrder(root: LogicalPlan, context: BindContext): LogicalPlan {
   const seen = new Set<CteDefinition>();
@@ -63,7 +63,7 @@ function ordered(
   const keepsOrder = user?.kind === 'projection' && (input.kind === 'sort' || input.kind === 'limit');
   const placed = keepsOrder
     ? new Map(applies.map((pending) => [pending, effectsOf(context, pending)]))
-    : needingPlace(context, applies, expressions);
+    : orderSensitiveApplies(context, applies, expressions);
   const free = applies.filter((pending) => !placed.has(pending));
   const below = applyPending(input, free);
   if (placed.size === 0) return user === undefined ? below : mapChildren(user, () => below);
@@ -80,7 +80,7 @@ function ordered(
 }
 
 /** Returns the subqueries whose place matters, and those that read their results. */
-export function needingPlace(
+export function orderSensitiveApplies(
   context: BindContext,
   applies: readonly PendingApply[],
   expressions: readonly Expression[],
@@ -103,7 +103,7 @@ function hasOperandInBranch({ mode, output }: PendingApply, expressions: readonl
   if (mode.kind !== 'quantified') return false;
   const result = uidsOf(output);
   if (!expressions.some((expression) => readsInBranch(expression, result))) return false;
-  return isVolatile(mode.comparison) || !isQuiet(mode.comparison);
+  return isVolatile(mode.comparison) || !cannotWarnOrFail(mode.comparison);
 }
 
 /**

@@ -26,7 +26,7 @@ import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { apply, type PendingApply, project, valueStep } from '../plan/plan-builders.ts';
 import { expressionsOf, freeUids, mapExpressions, mapMode } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
-import { type Effects, isQuiet, isSequential } from './subquery-effects.ts';
+import { cannotWarnOrFail, type Effects, isSequential } from './subquery-effects.ts';
 
 /** The condition under which a branch is reached. It implies the guard of the enclosing branch. */
 interface Guard {
@@ -156,7 +156,7 @@ export class EvaluationSteps {
 
   /** Returns an equal expression whose repeated evaluation cannot be observed. */
   #repeatable(expression: Expression, guard: Guard | undefined): Expression {
-    return isVolatile(expression) || !isQuiet(expression) ? this.#stored(expression, guard) : expression;
+    return isVolatile(expression) || !cannotWarnOrFail(expression) ? this.#stored(expression, guard) : expression;
   }
 
   /** Adds a step that evaluates the expression, and returns its column. */

@@ -26,7 +26,7 @@ import {
   splitApplies,
   usedBy,
 } from './block-expressions.ts';
-import { needingPlace } from './evaluation-order.ts';
+import { orderSensitiveApplies } from './evaluation-order.ts';
 import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { anyValueCalls, qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
@@ -48,7 +48,7 @@ export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpr
   const child = applyPending(rows.plan, rows.applies);
   const own = uidsOf(child.columns);
   const visible = stage.items.map(({ expression, name }) =>
-    outputColumn(end.context, own, withKeptDigits(end, stage, expression), name),
+    outputColumn(end.context, own, withMaterializedRounding(end, stage, expression), name),
   );
   const output = stage.items.map(
     ({ expression, name, table, origin, isExtreme }, i): OutputColumn => ({
@@ -79,13 +79,17 @@ function outputColumn(
 }
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
-function withKeptDigits({ distinct }: SelectEnd, { windows }: BlockExpressions, expression: Expression): Expression {
+function withMaterializedRounding(
+  { distinct }: SelectEnd,
+  { windows }: BlockExpressions,
+  expression: Expression,
+): Expression {
   return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
 }
 
 function valuesOf(end: SelectEnd, stage: BlockExpressions): Expression[] {
   return stage.items.map(({ expression }) =>
-    withKeptDigits(end, stage, end.isKept ? withAllDigits(expression) : expression),
+    withMaterializedRounding(end, stage, end.isKept ? withAllDigits(expression) : expression),
   );
 }
 
@@ -108,7 +112,7 @@ function evaluatedLast(
   if (!isVolatileList && (rows.applies.length === 0 || (keys.length === 0 && end.limit === undefined)))
     return undefined;
   const [forKeys, others] = splitApplies(rows.applies, usedBy(keys, []));
-  const placed = needingPlace(end.context, rows.applies, [...values, ...keys]);
+  const placed = orderSensitiveApplies(end.context, rows.applies, [...values, ...keys]);
   const ofKeys = outputUids(forKeys.filter((pending) => placed.has(pending)));
   const isShared = [...usedBy(values, others)].some((uid) => ofKeys.has(uid));
   if (isShared && withOperands(keys, forKeys).some((key) => readsInBranch(key, ofKeys))) return undefined;

@@ -80,7 +80,7 @@ function groupPlainly(request: GroupRequest): Grouping {
   }
   const rewriteOver = rewriter(context, groups, undefined);
   const applies = appliesOver(request.stage.applies, groups);
-  const loose = looseColumns(request, groups, applies, rewriteOver);
+  const loose = ungroupedColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
   const aggregates = [
     ...roundGroupedArguments(child, request.groupBy, request.aggregates),
@@ -121,14 +121,14 @@ function rewriter(context: BindContext, groups: readonly Group[], rolledUp: Roll
   };
   return (expression) => {
     const over = rewrite(expression, replace);
-    return over === expression ? expression : nullableWhereColumnsAre(over);
+    return over === expression ? expression : propagateNullability(over);
   };
 }
 
 /** Recomputes nullability, because super-aggregate rows and empty groups have NULLs where the input has none. */
-function nullableWhereColumnsAre(expression: Expression): Expression {
+function propagateNullability(expression: Expression): Expression {
   if (expression.kind !== 'call') return expression;
-  const args = expression.args.map(nullableWhereColumnsAre);
+  const args = expression.args.map(propagateNullability);
   const nullable = expression.type.nullable || args.some((arg) => arg.type.nullable);
   return { ...expression, args, type: nullable ? { ...expression.type, nullable } : expression.type };
 }
@@ -170,7 +170,7 @@ function groupingCall(
 }
 
 /** Columns used after grouping that are neither grouped nor aggregate results. */
-function looseColumns(
+function ungroupedColumns(
   request: GroupRequest,
   groups: readonly Group[],
   applies: readonly PendingApply[],
@@ -286,7 +286,7 @@ function expandAndGroup(
   const groups = keys.map(
     (expression): Group => ({
       expression,
-      output: { uid: context.nextUid(), type: ofLevel(declaredType(expression.type)), name: 'group' },
+      output: { uid: context.nextUid(), type: rollupColumnType(declaredType(expression.type)), name: 'group' },
     }),
   );
   const level: PlanColumn = { uid: context.nextUid(), type: fieldTypes.bigint(), name: 'level' };
@@ -300,7 +300,7 @@ function expandAndGroup(
   };
   const rewriteOver = rewriter(context, groups, (group) => rolledUp(columnOf(level), group));
   const applies = appliesOver(request.stage.applies, groups);
-  const loose = looseColumns(request, groups, applies, rewriteOver);
+  const loose = ungroupedColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
   const aggregates = [...request.aggregates, ...anyValueCalls(context, loose)];
   const plan: Aggregation = {
@@ -379,14 +379,15 @@ function withGrandTotals(
     const value = columnOf(joined.columns[i + 1] as PlanColumn);
     if (type.nullable && column !== level) return value;
     const call = plan.aggregates.find((each) => each.uid === uid);
-    const otherwise = call === undefined ? columnOf(own) : ({ kind: 'constant', value: ofNoRows(call), type } as const);
+    const otherwise =
+      call === undefined ? columnOf(own) : ({ kind: 'constant', value: emptyInputResult(call), type } as const);
     return { kind: 'call', name: 'ifnull', args: [value, otherwise], type };
   });
   return project(joined, plan.columns, values);
 }
 
 /** Returns the result over no rows of an aggregate that is never NULL: COUNT, BIT_AND, BIT_OR or BIT_XOR. */
-function ofNoRows({ descriptor: { name, type } }: AggregateCall): Datum {
+function emptyInputResult({ descriptor: { name, type } }: AggregateCall): Datum {
   if (type.class === 'bytes') return new Uint8Array(type.length).fill(name === 'bit_and' ? 255 : 0);
   return name === 'bit_and' ? 2n ** 64n - 1n : 0;
 }
@@ -406,6 +407,6 @@ function withGroupedColumns(plan: LogicalPlan, groups: readonly Group[]): Logica
 }
 
 /** Returns the type of a ROLLUP key. It is nullable, and a YEAR loses its zero padding. */
-function ofLevel(type: FieldType): FieldType {
+function rollupColumnType(type: FieldType): FieldType {
   return { ...type, nullable: true, zerofill: type.zerofill && type.name !== 'year' };
 }

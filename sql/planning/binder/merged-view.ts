@@ -63,8 +63,8 @@ export function columnIn(tables: readonly DataSource[], uid: number): WrittenCol
 }
 
 /** Adds to `changed` the columns that the plan computes from it, and returns it. */
-export function changingWith(plan: LogicalPlan, changed: Set<number>): Set<number> {
-  for (const child of childrenOf(plan)) changingWith(child, changed);
+export function dependentUids(plan: LogicalPlan, changed: Set<number>): Set<number> {
+  for (const child of childrenOf(plan)) dependentUids(child, changed);
   if (plan.kind === 'projection') {
     for (const [i, { uid }] of plan.columns.entries()) {
       if (touches(plan.expressions[i] as Expression, changed)) changed.add(uid);

@@ -22,7 +22,7 @@ const FIXED_ORDER_HINTS: ReadonlySet<string> = new Set(['JOIN_FIXED_ORDER', 'STR
 const ORDER_HINTS: ReadonlySet<string> = new Set(['JOIN_ORDER', 'JOIN_PREFIX', 'LEADING']);
 
 /** `from` is the plan of the FROM clause. Derived tables are not affected, because they have their own hints. */
-export function obeyHints(
+export function applyHints(
   from: LogicalPlan,
   { hints, straightJoin = false }: { readonly hints: readonly Hint[]; readonly straightJoin?: boolean },
   context: BindContext,

@@ -19,7 +19,7 @@ import {
 } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply, partitionApplies } from './block-expressions.ts';
-import { needingPlace } from './evaluation-order.ts';
+import { orderSensitiveApplies } from './evaluation-order.ts';
 import { outputUids, readsInBranch } from './evaluation-steps.ts';
 
 export function outerJoin(
@@ -33,7 +33,7 @@ export function outerJoin(
   const [ofOuter, others] = partitionApplies(applies, () => false, uidsOf(inner.columns));
   const outerUids = new Set([...uidsOf(outer.columns), ...outputUids(ofOuter)]);
   const innerUids = new Set([...uidsOf(inner.columns), ...outputUids(others)]);
-  const placed = needingPlace(context, applies, conditions);
+  const placed = orderSensitiveApplies(context, applies, conditions);
   const results = outputUids(placed.keys());
   const needsPair =
     others.some((one) => [...columnsOfApply(one)].some((uid) => outerUids.has(uid))) ||

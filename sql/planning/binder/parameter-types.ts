@@ -46,12 +46,12 @@ export function isNumber({ class: kind }: FieldType): boolean {
   return kind === 'int' || kind === 'decimal' || kind === 'real';
 }
 
-function isMarker(expression: Expression): boolean {
+function isPlaceholder(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'marker';
 }
 
 function describe(context: BindContext, expression: Expression, type: FieldType | undefined): void {
-  if (expression.kind !== 'parameter' || !isMarker(expression) || type === undefined) return;
+  if (expression.kind !== 'parameter' || !isPlaceholder(expression) || type === undefined) return;
   context.environment.describePlaceholder?.(expression.index, asNullable(type));
 }
 
@@ -59,7 +59,7 @@ function describe(context: BindContext, expression: Expression, type: FieldType 
 export function describeOperands(context: BindContext, name: string, args: readonly Expression[]): void {
   const isArithmetic = ARITHMETIC.has(name);
   if (!isArithmetic && !COMPARISONS.has(name)) return;
-  const known = args.find((arg) => !isMarker(arg))?.type;
+  const known = args.find((arg) => !isPlaceholder(arg))?.type;
   const isReal = isArithmetic && (known === undefined || !isNumber(known));
   const type = isReal ? DOUBLE : known && widest(known);
   for (const arg of args) describe(context, arg, type);
@@ -84,11 +84,11 @@ const DAYS = /^(day|week|month|quarter|year|year_month)$/;
 /** Casts placeholder arguments to the temporal types that the function expects. */
 export function temporalOperands(name: string, args: readonly Expression[]): readonly Expression[] {
   const types = TEMPORAL_ARGUMENTS[name];
-  if (types === undefined || !args.some(isMarker)) return args;
+  if (types === undefined || !args.some(isPlaceholder)) return args;
   const addsDays = args.some((arg) => arg.kind === 'constant' && DAYS.test(String(arg.value)));
   return args.map((arg, i) => {
     const type = types[i];
-    if (type === undefined || !isMarker(arg)) return arg;
+    if (type === undefined || !isPlaceholder(arg)) return arg;
     // A date plus a number of days is a date, even if it was sent as a string.
     const mayBeDate =
       type.class === 'datetime' && addsDays && (arg.type.class === 'string' || arg.type.name === 'date');

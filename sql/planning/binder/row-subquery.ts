@@ -10,7 +10,7 @@ import { applyPending, oneRow, type PendingApply, project } from '../plan/plan-b
 import { freeUids, mapExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { partitionApplies, splitApplies } from './block-expressions.ts';
-import { fixEvaluationOrder, needingPlace } from './evaluation-order.ts';
+import { fixEvaluationOrder, orderSensitiveApplies } from './evaluation-order.ts';
 import { outputUids } from './evaluation-steps.ts';
 import { readsTable } from './subquery-effects.ts';
 
@@ -61,7 +61,7 @@ export function updateValue(
   assigned: ReadonlySet<number>,
   tableIds: readonly number[],
 ): UpdateValue {
-  const placed = needingPlace(context, applies, [value]);
+  const placed = orderSensitiveApplies(context, applies, [value]);
   const [, late] = partitionApplies(applies, (pending) => placed.has(pending), assigned);
   const needsOldRows = late.filter(({ plan }) => tableIds.some((id) => readsTable(plan, id)));
   const [, perRow] = splitApplies(late, outputUids(needsOldRows));

@@ -7,7 +7,7 @@ import type { ClauseName } from './scope.ts';
 
 export class SelectAliases {
   /** The select list. The items from `#next` on are not bound yet. */
-  #coming: readonly ast.SelectItem[] = [];
+  #selectItems: readonly ast.SelectItem[] = [];
   #next = 0;
   /** By lower-case name; several if more than one item has the name. */
   readonly #named = new Map<string, Expression[]>();
@@ -27,13 +27,13 @@ export class SelectAliases {
 
   /** Records that the items from `next` on are not bound yet. */
   comes(items: readonly ast.SelectItem[], next: number): void {
-    this.#coming = items;
+    this.#selectItems = items;
     this.#next = next;
   }
 
   /** Throws 1247 for a forward reference to a later item. */
   refuseComing(name: string): void {
-    const isNamed = this.#coming
+    const isNamed = this.#selectItems
       .slice(this.#next)
       .some((item) => item.kind === 'expression' && item.name.toLowerCase() === name.toLowerCase());
     if (isNamed) throw sqlErrors.illegalReference(name, 'forward reference in item list');

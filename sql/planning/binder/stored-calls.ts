@@ -5,11 +5,11 @@ import type { FunctionCall } from '../../../parser/index.ts';
 import { containsNode } from './ast-walk.ts';
 
 /** Functions that the binder implements itself. */
-const OWN_FORMS: ReadonlySet<string> = new Set(['any_value', 'grouping']);
+const SPECIAL_FORMS: ReadonlySet<string> = new Set(['any_value', 'grouping']);
 
 /** A built-in function takes precedence over a stored function of the same name. */
 export function isStoredCall({ schema, name }: FunctionCall): boolean {
-  return schema !== undefined || (findFunction(name) === undefined && !OWN_FORMS.has(name));
+  return schema !== undefined || (findFunction(name) === undefined && !SPECIAL_FORMS.has(name));
 }
 
 export function containsStoredCall(tree: unknown): boolean {

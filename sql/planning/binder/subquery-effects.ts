@@ -37,11 +37,11 @@ export function isSequential(effects: Effects): boolean {
 /** Returns whether an uncorrelated subquery can raise an error that depends on the data. */
 export function mayFail(plan: LogicalPlan, mode: 'scalar' | 'exists'): boolean {
   if (mode === 'scalar' && !hasAtMostOneRow(plan)) return true;
-  return someNode(plan, ({ kind }) => kind === 'json-table') || someExpression(plan, (one) => !isQuiet(one));
+  return someNode(plan, ({ kind }) => kind === 'json-table') || someExpression(plan, (one) => !cannotWarnOrFail(one));
 }
 
 /** Returns whether evaluating the expression can neither warn nor throw. */
-export function isQuiet(expression: Expression): boolean {
+export function cannotWarnOrFail(expression: Expression): boolean {
   return compileExpression(expression).quiet;
 }
 
@@ -80,7 +80,7 @@ function callsForEffect(plan: LogicalPlan): boolean {
 
 /** Returns whether a function of the outer row can fail. JSON_TABLE parses its document through a cast. */
 function mayFailFor(expression: Expression, outer: ReadonlySet<number>): boolean {
-  return expression.kind === 'call' && touches(expression, outer) && !isQuiet(expression);
+  return expression.kind === 'call' && touches(expression, outer) && !cannotWarnOrFail(expression);
 }
 
 function hasAtMostOneRow(plan: LogicalPlan): boolean {

@@ -9,7 +9,7 @@ import { isLeafKind } from '../../../parser/index.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 import { mergeableSelect, tablesIn } from './updatable-view.ts';
 
-interface Place {
+interface QualifiedTable {
   readonly database: string;
   readonly name: string;
 }
@@ -44,10 +44,10 @@ export function checkTargetNotRead(nodes: readonly unknown[], write: Write, envi
 }
 
 function checkTable(read: ast.BaseTable, write: Write, environment: PlanEnvironment): void {
-  const place = placeOf(read, environment.currentDatabase);
+  const place = qualifyTable(read, environment.currentDatabase);
   if (place === undefined || !reaches(place, write, environment, 0)) return;
   const { operation, named = read } = write;
-  const written = placeOf(named, environment.currentDatabase);
+  const written = qualifyTable(named, environment.currentDatabase);
   const [readView, writtenView] = [isView(place, environment), written !== undefined && isView(written, environment)];
   const [target] = write.targets;
   if (operation === 'INSERT' && !readView && aliasOf(read) !== target?.table.name) return;
@@ -57,7 +57,7 @@ function checkTable(read: ast.BaseTable, write: Write, environment: PlanEnvironm
 }
 
 /** Returns whether `place` is a target table, or a mergeable view that reads one. */
-function reaches(place: Place, write: Write, environment: PlanEnvironment, depth: number): boolean {
+function reaches(place: QualifiedTable, write: Write, environment: PlanEnvironment, depth: number): boolean {
   const isTarget = ({ database, table }: Write['targets'][number]): boolean =>
     table.name === place.name && database === place.database;
   if (write.targets.some(isTarget)) return true;
@@ -69,12 +69,12 @@ function reaches(place: Place, write: Write, environment: PlanEnvironment, depth
   );
 }
 
-function placeOf({ table }: Named, currentDatabase: string | null): Place | undefined {
+function qualifyTable({ table }: Named, currentDatabase: string | null): QualifiedTable | undefined {
   const database = table.schema?.name ?? currentDatabase;
   return database === null ? undefined : { database, name: table.name.name };
 }
 
-function isView({ database, name }: Place, { catalog }: PlanEnvironment): boolean {
+function isView({ database, name }: QualifiedTable, { catalog }: PlanEnvironment): boolean {
   return catalog.table(database, name)?.view !== undefined;
 }
 

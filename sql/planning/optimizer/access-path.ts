@@ -67,7 +67,7 @@ export function providesOrder(
   path: AccessPath,
   order: readonly SortItem[],
 ): 'forward' | 'reverse' | undefined {
-  if (readsColumns(source)) return undefined;
+  if (usesColumnar(source)) return undefined;
   if (path.isPoint) return 'forward';
   if (path.search !== undefined || findsRecords(path)) return undefined;
   const { parts, isUnique } = entryOrder(source.table, path.index);
@@ -201,20 +201,20 @@ export function offsetOf(source: DataSource, uid: number): number | undefined {
 /* ------------------------------------------------------------------ paths */
 
 /** Returns whether the table is read from its columnar replica. Locking reads always use the row store. */
-export function readsColumns({ isColumnar, lock }: DataSource): boolean {
+export function usesColumnar({ isColumnar, lock }: DataSource): boolean {
   return isColumnar === true && lock === undefined;
 }
 
-export function readsAnyColumns(plan: LogicalPlan): boolean {
-  return plan.kind === 'data-source' ? readsColumns(plan) : childrenOf(plan).some(readsAnyColumns);
+export function usesAnyColumnar(plan: LogicalPlan): boolean {
+  return plan.kind === 'data-source' ? usesColumnar(plan) : childrenOf(plan).some(usesAnyColumnar);
 }
 
 /** Returns whether the plan reads stored tables, and all of them from columnar replicas. */
-export function readsOnlyColumns(plan: LogicalPlan): boolean {
+export function usesOnlyColumnar(plan: LogicalPlan): boolean {
   let readsAny = false;
   for (const node of nodesOf(plan)) {
     if (node.kind !== 'data-source') continue;
-    if (!readsColumns(node)) return false;
+    if (!usesColumnar(node)) return false;
     readsAny = true;
   }
   return readsAny;
@@ -351,7 +351,7 @@ function isBoundOn(condition: KeyCondition, part: KeyPart): boolean {
 
 /** Returns whether the index covers all columns that are read. */
 function covers(source: DataSource, index: IndexInfo): boolean {
-  const held = heldColumns(source.table, index);
+  const held = coveredColumns(source.table, index);
   return source.offsets.every((offset) => held.has(offset));
 }
 
@@ -359,7 +359,7 @@ function covers(source: DataSource, index: IndexInfo): boolean {
  * Returns the offsets of the columns that can be read from an index entry: its full columns and the handle, except
  * handle strings that the key does not preserve. −1 is the hidden row id.
  */
-export function heldColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
+export function coveredColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
   const held = new Set<number>();
   for (const part of index.columns) {
     const type = table.columns[part.columnOffset]?.type;

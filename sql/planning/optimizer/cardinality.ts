@@ -15,24 +15,24 @@ import {
   type Selection,
 } from '../plan/logical-plan.ts';
 import { impliedBy } from './rules/implied-conditions.ts';
-import { originOf, selectivityOfAll, shareOf } from './selectivity.ts';
+import { originOf, selectivityOf, selectivityOfAll } from './selectivity.ts';
 
-const GROUPS = 0.3;
-const MATCHING = 0.5;
+const DEFAULT_GROUP_FRACTION = 0.3;
+const DEFAULT_MATCH_FRACTION = 0.5;
 const UNKNOWN_ROWS = 100;
 const JSON_TABLE_ROWS = 2;
 /** Products of estimates are capped here, so that the costs derived from them stay finite. */
 const MAX_ROWS = 1e100;
 
-const known = new WeakMap<LogicalPlan, number>();
+const rowEstimateCache = new WeakMap<LogicalPlan, number>();
 
 /** Returns a finite number that is not negative, whatever the statistics say. Plans are immutable, so the result is cached. */
 export function estimateRows(plan: LogicalPlan): number {
-  const before = known.get(plan);
+  const before = rowEstimateCache.get(plan);
   if (before !== undefined) return before;
   const estimated = estimate(plan);
   const rows = estimated >= 0 ? Math.min(estimated, MAX_ROWS) : UNKNOWN_ROWS;
-  known.set(plan, rows);
+  rowEstimateCache.set(plan, rows);
   return rows;
 }
 
@@ -92,7 +92,7 @@ function estimateSelection({ child, conditions }: Selection): number {
     const [column] = condition.kind === 'call' && condition.name === 'is null' ? condition.args : [];
     const unmatched = column?.kind === 'column' ? unmatchedShare(child, column.index) : undefined;
     if (unmatched === undefined) others.push(condition);
-    else rows *= unmatched + (1 - unmatched) * shareOf(condition, origins);
+    else rows *= unmatched + (1 - unmatched) * selectivityOf(condition, origins);
   }
   return Math.max(1, rows * selectivityOfAll(others, origins));
 }
@@ -189,7 +189,7 @@ function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expr
   }
   if (others.length === 0) return rows;
   const origins = joinedOrigins(left.plan, right.plan);
-  for (const condition of others) rows *= otherShare(condition, origins, left, right);
+  for (const condition of others) rows *= nonEquiSelectivity(condition, origins, left, right);
   return rows;
 }
 
@@ -197,16 +197,19 @@ function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expr
  * Returns the selectivity of a condition that is not an equality of two columns. An equality of two expressions is assumed
  * to match a few rows of the smaller side for each row of the larger.
  */
-function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
+function nonEquiSelectivity(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
   if (condition.kind === 'call' && condition.name === 'or') {
     // What the condition implies for each side has been pushed down, and is already part of that side's estimate.
     const [inLeft, inRight] = [uidsOf(left.plan.columns), uidsOf(right.plan.columns)];
     const implied = [impliedBy(condition, inLeft, inRight), impliedBy(condition, inRight, inLeft)];
-    const passed = implied.reduce((share, part) => (part === undefined ? share : share * shareOf(part, origins)), 1);
-    return passed > 0 ? Math.min(1, shareOf(condition, origins) / passed) : 0;
+    const passed = implied.reduce(
+      (share, part) => (part === undefined ? share : share * selectivityOf(part, origins)),
+      1,
+    );
+    return passed > 0 ? Math.min(1, selectivityOf(condition, origins) / passed) : 0;
   }
   const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
-  if (!isEquality || columnUids(condition).size < 2) return shareOf(condition, origins);
+  if (!isEquality || columnUids(condition).size < 2) return selectivityOf(condition, origins);
   for (const { plan, rows } of [left, right]) {
     // An expression that is compared with a column is assumed to compute one of its values.
     const origin = condition.args.map((arg) => originOf(arg, columnOrigins(plan))).find((found) => found);
@@ -294,13 +297,13 @@ function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Exp
   const key = conditions.find((condition) => columnPair(condition, left.plan, right.plan) !== undefined);
   const pair = key && columnPair(key, left.plan, right.plan);
   if (key === undefined || !pair?.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
-    return MATCHING;
+    return DEFAULT_MATCH_FRACTION;
   }
   const wanted = pair.left.source.figures.column(pair.left.offset).distinct;
   const { figures } = pair.right.source;
   const stored = figures.column(pair.right.offset).distinct;
   const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
-  const there = seen(stored, right.rows * Math.min(1, passing), figures.rows);
+  const there = distinctInSample(stored, right.rows * Math.min(1, passing), figures.rows);
   const compared = Math.max(1, wanted, stored * relevantShare(pair.right, right.rows, pair.left));
   return Math.min(1, Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / compared);
 }
@@ -316,7 +319,7 @@ function unmatchedLeft(left: JoinSide, right: JoinSide, conditions: readonly Exp
 /* ------------------------------------------------------------------ groups */
 
 /** Returns the expected number of distinct values in a random subset of `rows` of the table's `total` rows. */
-function seen(distinct: number, rows: number, total: number): number {
+function distinctInSample(distinct: number, rows: number, total: number): number {
   if (rows >= total || distinct <= 0) return distinct;
   return distinct * (1 - (1 - rows / total) ** (total / distinct));
 }
@@ -330,7 +333,7 @@ function allowedValues(source: DataSource, offset: number): number {
 }
 
 /** Upper bounds on the distinct values of date parts and boolean expressions. */
-const MOST_VALUES: Readonly<Record<string, number>> = {
+const MAX_DISTINCT_VALUES: Readonly<Record<string, number>> = {
   year: 20,
   quarter: 4,
   month: 12,
@@ -360,13 +363,14 @@ function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
   const bySource = new Map<DataSource, Set<number>>();
   let combinations = 1;
   for (const expression of groupBy) {
-    const most = expression.kind === 'call' ? MOST_VALUES[expression.name] : undefined;
+    const most = expression.kind === 'call' ? MAX_DISTINCT_VALUES[expression.name] : undefined;
     const columns = [...columnUids(expression)].map((uid) => origins.get(uid));
     if (most !== undefined) {
       combinations *= most;
       continue;
     }
-    if (columns.some((origin) => origin?.source.figures.isCollected !== true)) return Math.max(1, rows * GROUPS);
+    if (columns.some((origin) => origin?.source.figures.isCollected !== true))
+      return Math.max(1, rows * DEFAULT_GROUP_FRACTION);
     for (const origin of columns) {
       if (origin === undefined) continue;
       const offsets = bySource.get(origin.source) ?? new Set();
@@ -376,7 +380,10 @@ function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
   for (const [source, offsets] of bySource) {
     const { figures } = source;
     const allowed = [...offsets].reduce((product, offset) => product * allowedValues(source, offset), 1);
-    combinations *= Math.max(1, Math.min(allowed, seen(figures.distinct([...offsets]), rows, figures.rows)));
+    combinations *= Math.max(
+      1,
+      Math.min(allowed, distinctInSample(figures.distinct([...offsets]), rows, figures.rows)),
+    );
   }
   return Math.max(1, Math.min(rows, combinations));
 }

@@ -11,34 +11,34 @@ export const MICROS_PER_UNIT = 0.3;
 /** Positioning a scan at the start of a range. */
 export const SEEK_COST = 2;
 /** One read of a skip scan or loose index scan, which cannot be batched because it depends on the read before it. */
-export const SKIPPING_READ = 50;
+export const SKIP_SCAN_READ_COST = 50;
 /** Fetching the row that an index entry points to. */
 export const LOOKUP_COST = 3;
 /** The extra cost of a key that is not cached. The block that is read for it mostly holds unwanted rows. */
-export const DISK_SEEK = 20;
+export const DISK_SEEK_COST = 20;
 /** Reading one row from a columnar replica. */
-export const COLUMNAR_ROW = 0.05;
+export const COLUMNAR_ROW_COST = 0.05;
 /** Receiving one row from the coprocessor of a store, or passing one on to a helper process. */
-export const TRANSFERRED_ROW = 3;
+export const ROW_TRANSFER_COST = 3;
 /** One read request of a helper process, and its response. */
-export const RELAYED_READ = 130;
+export const PROXIED_READ_COST = 130;
 
 /** Evaluating a filter or a projection for one row. */
-export const EVALUATED_ROW = 0.5;
+export const ROW_EVAL_COST = 0.5;
 /** Keeping one row in a hash table. */
-export const HASHED_ROW = 1.5;
+export const HASH_BUILD_COST = 1.5;
 /** Probing another table with one row's key, without the cost of the rows that are found. */
-export const PROBING_ROW = 3;
+export const HASH_PROBE_COST = 3;
 /** Producing one row of a join. */
-export const JOINED_ROW = 0.5;
+export const JOIN_OUTPUT_COST = 0.5;
 /** Comparing one pair of rows in a nested-loop join. */
-export const COMPARED_PAIR = 0.2;
+export const PAIR_COMPARE_COST = 0.2;
 /** Copying one row into the buffer of a blocking operator and out again. */
-export const BUFFERED_ROW = 14;
+export const ROW_BUFFER_COST = 14;
 /** Running an index lookup for one left row of a nested-loop join, without the cost of what it reads. */
-export const APPLIED_ROW = 12;
+export const APPLY_ROW_COST = 12;
 /** Starting one execution of a correlated subquery, without the cost of what it reads. */
-export const RUN_COST = 40;
+export const SUBPLAN_START_COST = 40;
 /** One comparison of a sort. */
 const SORT_COMPARISON = 0.2;
 
@@ -54,5 +54,5 @@ export function scannedRowCost(index: IndexInfo | undefined, isCovering: boolean
 
 /** The cost of a hash join without that of its inputs and its output. */
 export function hashJoinCost(buildRows: number, probeRows: number): number {
-  return buildRows * HASHED_ROW + probeRows;
+  return buildRows * HASH_BUILD_COST + probeRows;
 }

@@ -1,23 +1,23 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
 import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
-import { bothWays, select } from '../plan/plan-builders.ts';
+import { bothJoinOrders, select } from '../plan/plan-builders.ts';
 import { hasSideEffects, nodesOf } from '../plan/plan-walk.ts';
-import { readsAnyColumns } from './access-path.ts';
+import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { APPLIED_ROW, hashJoinCost, JOINED_ROW, RUN_COST } from './cost-units.ts';
+import { APPLY_ROW_COST, hashJoinCost, JOIN_OUTPUT_COST, SUBPLAN_START_COST } from './cost-units.ts';
 import { choosePath } from './path-choice.ts';
 import { findLookup } from './physical-index-join.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-const known = new WeakMap<LogicalPlan, number>();
+const costCache = new WeakMap<LogicalPlan, number>();
 
 /** Returns the cost of reading all rows of a plan with the cheapest access paths and join methods. */
 export function readCost(plan: LogicalPlan): number {
-  let cost = known.get(plan);
+  let cost = costCache.get(plan);
   if (cost === undefined) {
     cost = costOf(plan);
-    known.set(plan, cost);
+    costCache.set(plan, cost);
   }
   return cost;
 }
@@ -30,7 +30,7 @@ function costOf(plan: LogicalPlan): number {
     case 'projection':
       return readCost(plan.child);
     case 'join':
-      return Math.min(...bothWays(plan).map(joinCost)) + estimateRows(plan) * JOINED_ROW;
+      return Math.min(...bothJoinOrders(plan).map(joinCost)) + estimateRows(plan) * JOIN_OUTPUT_COST;
     default:
       return childrenOf(plan).reduce((sum, child) => sum + readCost(child), estimateRows(plan));
   }
@@ -54,9 +54,9 @@ const MAX_RESCAN_COST = 100;
 /** Returns the cost of running the right side for one left row, or undefined if that would read too much of it. */
 export function rowByRowCost(plan: Join, asking: number): number | undefined {
   const cost = lookupCost(plan, asking);
-  if (Number.isFinite(cost)) return APPLIED_ROW + cost;
+  if (Number.isFinite(cost)) return APPLY_ROW_COST + cost;
   const isSmall = readCost(plan.right) <= MAX_RESCAN_COST && !hasSideEffects(plan.right);
-  return isSmall ? RUN_COST + readCost(plan.right) : undefined;
+  return isSmall ? SUBPLAN_START_COST + readCost(plan.right) : undefined;
 }
 
 /** Planning a probe tries both sides of each join, so its work doubles with each table. This is the work for none. */
@@ -72,11 +72,12 @@ const MAX_PROBED_SHARE = 0.1;
 export function probeCost({ type, right, conditions }: Join, asking: number): number | undefined {
   if (type === 'null-aware-anti' || conditions.length === 0 || right.kind === 'data-source') return undefined;
   const whole = readCost(right);
-  if (whole < Math.max(PLANNING_COST, asking * RUN_COST)) return undefined;
+  if (whole < Math.max(PLANNING_COST, asking * SUBPLAN_START_COST)) return undefined;
   const tables = [...nodesOf(right)].filter(({ kind }) => kind === 'data-source').length;
   if (tables > MAX_PROBED_TABLES || whole < PLANNING_COST * 2 ** tables) return undefined;
-  if (hasSideEffects(right) || readsAnyColumns(right)) return undefined;
+  if (hasSideEffects(right) || usesAnyColumnar(right)) return undefined;
   // Each probe starts a scan for each table, and a join between each two.
-  const cost = RUN_COST * Math.max(1, 2 * tables - 1) + readCost(pushDownPredicates(select(right, conditions)));
+  const cost =
+    SUBPLAN_START_COST * Math.max(1, 2 * tables - 1) + readCost(pushDownPredicates(select(right, conditions)));
   return cost <= whole * MAX_PROBED_SHARE ? cost : undefined;
 }

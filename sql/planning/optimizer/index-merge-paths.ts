@@ -24,11 +24,11 @@ import {
 } from './access-path.ts';
 import { keyFacts } from './column-conditions.ts';
 import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
-import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
+import { SPATIAL_SELECTIVITY, spatialRelation } from './spatial-conditions.ts';
 
 /** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
 const MAX_MERGED = 2;
-const MAX_SIDES = 16;
+const MAX_OR_BRANCHES = 16;
 
 /** Returns an index merge path for each OR whose branches can all use a key, unless ranges of one key serve them all. */
 export function mergedPaths(source: DataSource): readonly AccessPath[] {
@@ -37,7 +37,7 @@ export function mergedPaths(source: DataSource): readonly AccessPath[] {
   const indexes = usableIndexes(source);
   return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
     const sides = operandsOf('or', condition);
-    if (indexes.length === 0 || sides.length > MAX_SIDES) return [];
+    if (indexes.length === 0 || sides.length > MAX_OR_BRANCHES) return [];
     const others = source.conditions.filter((other) => !alternatives.includes(other));
     const merged: AccessPath[] = [];
     for (const side of sides) {
@@ -76,7 +76,7 @@ const SPATIAL_SEEKS = 8;
 function spatialPaths(source: DataSource, index: IndexInfo): readonly AccessPath[] {
   const isIndexed = (side: Expression): boolean =>
     side.kind === 'column' && offsetOf(source, side.index) === index.columns[0]?.columnOffset;
-  const estimatedRows = Math.max(1, source.figures.rows * SPATIAL_SHARE);
+  const estimatedRows = Math.max(1, source.figures.rows * SPATIAL_SELECTIVITY);
   return source.conditions.flatMap((condition) => {
     const { geometries = [], holdsApart: readsAllIf } = spatialRelation(condition) ?? {};
     const geometry = geometries.some(isIndexed) ? geometries.find((side) => isFixed(source, side)) : undefined;
@@ -92,7 +92,7 @@ function isFixed(source: DataSource, value: Expression): boolean {
 }
 
 /** The assumed fraction of rows whose array contains a given element. */
-const ELEMENT_SHARE = 0.01;
+const ELEMENT_SELECTIVITY = 0.01;
 
 /**
  * Returns a path for each condition on the array of a multi-valued index, provided that the preceding key parts have
@@ -104,7 +104,7 @@ function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Co
   const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
   const { points } = leading.ranges;
   if (points.length < position) return [];
-  const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SHARE);
+  const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SELECTIVITY);
   return source.conditions.flatMap((condition) => {
     if (condition.kind !== 'call' || condition.indexed?.offsets.includes(offset) !== true) return [];
     const { argument, uids } = condition.indexed;

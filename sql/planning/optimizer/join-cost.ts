@@ -4,7 +4,7 @@ import type { Expression } from '../../../engine/index.ts';
 import type { JoinType, LogicalPlan } from '../plan/logical-plan.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
-import { hashJoinCost, JOINED_ROW } from './cost-units.ts';
+import { hashJoinCost, JOIN_OUTPUT_COST } from './cost-units.ts';
 
 export interface JoinStep {
   readonly left: LogicalPlan;
@@ -17,5 +17,5 @@ export interface JoinStep {
 export function stepCost({ left, right, type }: JoinStep, rows: number, lookupCost: number): number {
   const [asking, kept] = [estimateRows(left), estimateRows(right)];
   const hashed = readCost(right) + hashJoinCost(type === 'inner' ? Math.min(asking, kept) : kept, asking);
-  return Math.min(hashed, asking * lookupCost) + rows * JOINED_ROW;
+  return Math.min(hashed, asking * lookupCost) + rows * JOIN_OUTPUT_COST;
 }

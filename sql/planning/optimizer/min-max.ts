@@ -5,7 +5,7 @@ import { columnOf, isNotNull } from '../plan/expressions.ts';
 import type { Aggregation, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { firstRow, join, select, sort, unionAll } from '../plan/plan-builders.ts';
 import { hasSideEffects } from '../plan/plan-walk.ts';
-import { readsAnyColumns } from './access-path.ts';
+import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { chooseOrdered } from './ordered-plan.ts';
@@ -20,7 +20,7 @@ interface Extreme {
 export function extremeRowsOf({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
   if (groupBy.length > 0 || aggregates.length === 0) return undefined;
   const extremes = aggregates.flatMap(({ descriptor }) => extremeOf(descriptor, child) ?? []);
-  if (extremes.length < aggregates.length || hasSideEffects(child) || readsAnyColumns(child)) return undefined;
+  if (extremes.length < aggregates.length || hasSideEffects(child) || usesAnyColumnar(child)) return undefined;
   if (isCrossJoin(child)) return ofCrossJoin(child, extremes);
   let cost = 0;
   for (const { column, descending } of extremes) {

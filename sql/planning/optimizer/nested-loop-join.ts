@@ -9,7 +9,7 @@ import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow, select } from '../plan/plan-builders.ts';
 import { estimateRows } from './cardinality.ts';
-import { APPLIED_ROW } from './cost-units.ts';
+import { APPLY_ROW_COST } from './cost-units.ts';
 import { choosePath } from './path-choice.ts';
 import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
@@ -26,7 +26,7 @@ export function mergedLookupCost(plan: Join): number | undefined {
   const asked = hasAlternatives || isSpatial ? lookupSource(plan) : undefined;
   const path = asked && asked.lock === undefined ? choosePath(asked) : undefined;
   if (path?.merged === undefined && path?.window === undefined) return undefined;
-  return estimateRows(plan.left) * (APPLIED_ROW + path.cost);
+  return estimateRows(plan.left) * (APPLY_ROW_COST + path.cost);
 }
 
 /** Builds the join over an already built left side, and preserves its order. */

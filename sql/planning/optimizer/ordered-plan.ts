@@ -10,12 +10,12 @@ import { columnOf, coveredBy, isVolatile, touches, uidsOf } from '../plan/expres
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { bothWays, keep, limit, sort } from '../plan/plan-builders.ts';
+import { bothJoinOrders, keep, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
-import { type AccessPath, keyParts, readsAnyColumns } from './access-path.ts';
+import { type AccessPath, keyParts, usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
-import { JOINED_ROW, sortCost } from './cost-units.ts';
+import { JOIN_OUTPUT_COST, sortCost } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { withNarrowedKeys } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
@@ -55,7 +55,7 @@ const WORST_CASE_CHANCE = 0.01;
 const MAX_EXPECTED_ROWS = 512;
 /** For fewer left rows, single lookups cost less than the hash table of a batch. */
 const MIN_BATCHED_ROWS = 8;
-const SAME_FOR_DUPLICATES: ReadonlySet<string> = new Set(['min', 'max', 'any_value']);
+const DUPLICATE_INSENSITIVE: ReadonlySet<string> = new Set(['min', 'max', 'any_value']);
 
 /**
  * Returns a plan that delivers `order` without sorting, or undefined if there is none or it is not worthwhile. `wanted`
@@ -95,7 +95,7 @@ export function withLimitedBranches(plan: LogicalPlan, order: readonly SortItem[
     return below === undefined ? plan : mapChildren(plan, (child) => withLimitedBranches(child, below, count));
   }
   if (plan.kind !== 'set-operation' || plan.operator !== 'union' || !plan.all) return plan;
-  if (hasSideEffects(plan) || readsAnyColumns(plan)) return plan;
+  if (hasSideEffects(plan) || usesAnyColumnar(plan)) return plan;
   return mapChildren(plan, (branch) => {
     const below = orderBelow({ columns: plan.columns, expressions: branch.columns.map(columnOf) }, order);
     return below === undefined ? branch : keep(limit(sort(branch, below), count, undefined), branch.columns);
@@ -107,16 +107,16 @@ function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
     case 'data-source':
       return orderedScan(plan, request);
     case 'selection':
-      return above(inOrder(plan.child, alsoOn(request, plan.conditions)), 0, (input, context) =>
+      return above(inOrder(plan.child, extendDistinctOn(request, plan.conditions)), 0, (input, context) =>
         buildFilter(plan, input, context),
       );
     case 'projection': {
       const order = orderBelow(plan, request.order);
-      const child = order && inOrder(plan.child, { ...alsoOn(request, plan.expressions), order });
+      const child = order && inOrder(plan.child, { ...extendDistinctOn(request, plan.expressions), order });
       return above(child, 0, (input, context) => buildProjection(plan, input, context));
     }
     case 'join':
-      return bothWays(plan)
+      return bothJoinOrders(plan)
         .map((join) => orderedJoin(join, request))
         .reduce((best, next) => (best === undefined || (next !== undefined && next.cost < best.cost) ? next : best));
     case 'apply':
@@ -219,7 +219,7 @@ function orderedJoin(whole: Join, request: Request): OrderedPlan | undefined {
   if (request.share === undefined) return undefined;
   const plan = withFirstMatches(whole, request.distinctOn);
   const narrowed = withNarrowedKeys(plan, request.order);
-  const left = orderedLeft(narrowed, alsoOn(request, plan.conditions));
+  const left = orderedLeft(narrowed, extendDistinctOn(request, plan.conditions));
   if (left === undefined) return undefined;
   const rows = estimateRows(narrowed.left);
   const asking = rows * request.share;
@@ -228,7 +228,7 @@ function orderedJoin(whole: Join, request: Request): OrderedPlan | undefined {
       ? (asAntiJoin(plan, asking) ?? {})
       : { join: plan, cost: rowByRowCost(plan, asking) };
   if (join === undefined || perRow === undefined) return undefined;
-  const cost = rows * perRow + estimateRows(plan) * JOINED_ROW;
+  const cost = rows * perRow + estimateRows(plan) * JOIN_OUTPUT_COST;
   return above(left, cost, (input, context, build) => {
     const lookup = asking >= MIN_BATCHED_ROWS && context.locksRows !== true ? uniqueLookup(join) : undefined;
     if (lookup === undefined) return buildNestedLoopJoin(join, input, context, build);
@@ -246,7 +246,7 @@ function withFirstMatches(plan: Join, distinctOn: Request['distinctOn']): Join {
 }
 
 /** Returns the request for the input of an operator that evaluates `expressions`. */
-function alsoOn(request: Request, expressions: readonly Expression[]): Request {
+function extendDistinctOn(request: Request, expressions: readonly Expression[]): Request {
   const { distinctOn } = request;
   if (distinctOn === undefined) return request;
   return { ...request, distinctOn: expressions.some(isVolatile) ? undefined : [...distinctOn, ...expressions] };
@@ -281,7 +281,7 @@ function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undef
   }
   const determined = groupBy.length > 1 ? determinedKeys(child, groupBy) : [];
   const others = groupBy.filter((_, i) => !determined.includes(i));
-  const ignoresDuplicates = plan.aggregates.every(({ descriptor }) => SAME_FOR_DUPLICATES.has(descriptor.name));
+  const ignoresDuplicates = plan.aggregates.every(({ descriptor }) => DUPLICATE_INSENSITIVE.has(descriptor.name));
   const evaluated = [...groupBy, ...plan.aggregates.flatMap(({ descriptor }) => descriptor.args)];
   const distinctOn = ignoresDuplicates && !evaluated.some(isVolatile) ? evaluated : undefined;
   const withOthers = (descending: boolean): OrderedPlan | undefined => {

@@ -2,7 +2,7 @@
 
 import { partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Identifier } from '../../../parser/index.ts';
-import { type Chooser, partitionFunction } from '../../schema/partition/partition-function.ts';
+import { type PartitionSelector, partitionFunction } from '../../schema/partition/partition-function.ts';
 import type { ExpressionMap } from '../plan/expressions.ts';
 import { mapCondition } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
@@ -43,7 +43,7 @@ export function partitionAccess(source: DataSource, map: ExpressionMap): Partiti
   if (source.table.partitioning === undefined) return undefined;
   const { partitions, subpartitions } = partitionFunction(source.table);
   const conditions = keyFacts(source).map(({ condition }) => condition);
-  const over = (chooser: Chooser | undefined): KeyCondition | undefined => {
+  const over = (chooser: PartitionSelector | undefined): KeyCondition | undefined => {
     const condition = chooser && conditionOver(chooser.offsets, conditions);
     return condition && mapCondition(condition, map);
   };

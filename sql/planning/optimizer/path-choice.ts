@@ -18,13 +18,13 @@ import {
   ordersByUnsignedSuffix,
   pathOver,
   providesOrder,
-  readsColumns,
   unrangedPath,
   usableIndexes,
+  usesColumnar,
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { keyFacts } from './column-conditions.ts';
-import { COLUMNAR_ROW, HASHED_ROW } from './cost-units.ts';
+import { COLUMNAR_ROW_COST, HASH_BUILD_COST } from './cost-units.ts';
 import { mergedPaths, searchPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skippingPaths } from './skipping-paths.ts';
@@ -46,7 +46,8 @@ export function accessPaths(source: DataSource): readonly AccessPath[] {
 }
 
 function findPaths(source: DataSource): readonly AccessPath[] {
-  if (readsColumns(source)) return [unrangedPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW)];
+  if (usesColumnar(source))
+    return [unrangedPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW_COST)];
   const facts = conjunctsOf(keyFacts(source));
   const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skippingPaths(source, path, facts)];
   const records = withSkipping(pathOver(source, undefined, facts));
@@ -141,16 +142,16 @@ function preferring(paths: readonly AccessPath[], test: (path: AccessPath) => bo
 export function groupedPath(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
   const offsets = groupBy.map((key) => (key.kind === 'column' ? offsetOf(source, key.index) : undefined));
   if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
-  const paths = preferredPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
+  const paths = preferredPaths(source).filter((path) => providesGrouping(source, path, new Set(offsets as number[])));
   const best = cheapest(paths);
   const unordered = choosePath(source);
-  const hashing = Math.min(estimateRows(source), unordered.estimatedRows) * HASHED_ROW;
+  const hashing = Math.min(estimateRows(source), unordered.estimatedRows) * HASH_BUILD_COST;
   return best !== undefined && best.cost <= unordered.cost + hashing ? best : undefined;
 }
 
-function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
+function providesGrouping(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
   const { index, ranges, isPoint } = path;
-  if (isPoint || findsRecords(path) || readsColumns(source) || source.table.partitioning !== undefined) return false;
+  if (isPoint || findsRecords(path) || usesColumnar(source) || source.table.partitioning !== undefined) return false;
   const parts = keyParts(source.table, index);
   const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   for (const offset of fixed) if (offset !== undefined) groups.delete(offset);

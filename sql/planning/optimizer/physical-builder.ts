@@ -171,13 +171,13 @@ function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
 const UNKNOWN_LIMIT = 100;
 
 /** Returns the number of rows that the limit takes from its input, or undefined for all. */
-function wantedRows({ child, count, offset, found }: Limit): number | undefined {
+function rowGoalOf({ child, count, offset, found }: Limit): number | undefined {
   if (found === 'all') return undefined;
   return firstSource(child)?.figures.rowsOfLimit(offset === undefined ? [count] : [count, offset]) ?? UNKNOWN_LIMIT;
 }
 
 /** An index merge collects all its keys first, so a scan may find a few rows sooner, unless it would lock its way there. */
-function streamsAsItIs(plan: LogicalPlan): boolean {
+function isAlreadyStreaming(plan: LogicalPlan): boolean {
   const source = isPipeline(plan) ? firstSource(plan) : undefined;
   return source !== undefined && (source.lock !== undefined || choosePath(source).merged === undefined);
 }
@@ -188,7 +188,8 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const offset = plan.offset === undefined ? undefined : resolver.expression(plan.offset);
   const limit = { estimatedRows: Math.round(estimateRows(plan)), count, offset, found: plan.found };
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
-  const ordered = order.length > 0 || !streamsAsItIs(rows) ? chooseOrdered(rows, order, wantedRows(plan)) : undefined;
+  const ordered =
+    order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrdered(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
   const child =
     ordered?.build(context, buildPhysical) ??

@@ -3,17 +3,17 @@
 import { type PhysicalLimit, type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
 import { hasWholeKeys } from './access-path.ts';
 import {
-  BUFFERED_ROW,
-  COMPARED_PAIR,
-  EVALUATED_ROW,
-  HASHED_ROW,
+  HASH_BUILD_COST,
+  HASH_PROBE_COST,
   hashJoinCost,
-  JOINED_ROW,
-  PROBING_ROW,
+  JOIN_OUTPUT_COST,
+  PAIR_COMPARE_COST,
+  ROW_BUFFER_COST,
+  ROW_EVAL_COST,
+  ROW_TRANSFER_COST,
   SEEK_COST,
   scannedRowCost,
   sortCost,
-  TRANSFERRED_ROW,
 } from './cost-units.ts';
 
 export interface PlanCost {
@@ -37,17 +37,17 @@ const AS_PLANNED: CurrentEstimates = {
 
 export class PhysicalCosts {
   readonly #estimates: CurrentEstimates;
-  readonly #known = new WeakMap<PhysicalPlan, PlanCost>();
+  readonly #cache = new WeakMap<PhysicalPlan, PlanCost>();
 
   constructor(estimates: CurrentEstimates = AS_PLANNED) {
     this.#estimates = estimates;
   }
 
   of(plan: PhysicalPlan): PlanCost {
-    let cost = this.#known.get(plan);
+    let cost = this.#cache.get(plan);
     if (cost === undefined) {
       cost = this.#compute(plan);
-      this.#known.set(plan, cost);
+      this.#cache.set(plan, cost);
     }
     return cost;
   }
@@ -59,7 +59,7 @@ export class PhysicalCosts {
       case 'scan':
         return reading(this.#estimates.scannedRows(plan), scannedRowCost(plan.index, plan.covering));
       case 'reader':
-        return reading(plan.estimatedRows, TRANSFERRED_ROW);
+        return reading(plan.estimatedRows, ROW_TRANSFER_COST);
       case 'apply':
         return sumCosts([
           this.of(plan.left),
@@ -71,7 +71,7 @@ export class PhysicalCosts {
         // Unique keys are fetched in batches instead of with one scan each.
         return sumCosts(
           [this.of(plan.left), readsWholeKeys(plan.right) ? { ...lookups, reads: 1 } : lookups],
-          probes * PROBING_ROW,
+          probes * HASH_PROBE_COST,
         );
       }
       case 'cte-scan':
@@ -96,21 +96,23 @@ function operatorCost(plan: PhysicalPlan): number {
   const rows = physicalChildren(plan).reduce((all, child) => all + child.estimatedRows, 0);
   switch (plan.kind) {
     case 'hash-join':
-      return hashJoinCost(plan.right.estimatedRows, plan.left.estimatedRows) + plan.estimatedRows * JOINED_ROW;
+      return hashJoinCost(plan.right.estimatedRows, plan.left.estimatedRows) + plan.estimatedRows * JOIN_OUTPUT_COST;
     case 'loop-join':
-      return plan.left.estimatedRows * plan.right.estimatedRows * COMPARED_PAIR + plan.estimatedRows * JOINED_ROW;
+      return (
+        plan.left.estimatedRows * plan.right.estimatedRows * PAIR_COMPARE_COST + plan.estimatedRows * JOIN_OUTPUT_COST
+      );
     case 'aggregate':
-      return (rows + plan.estimatedRows) * HASHED_ROW;
+      return (rows + plan.estimatedRows) * HASH_BUILD_COST;
     case 'top-n':
       return sortCost(rows, plan.estimatedRows);
     case 'sort':
-      return sortCost(rows, undefined) + rows * BUFFERED_ROW;
+      return sortCost(rows, undefined) + rows * ROW_BUFFER_COST;
     case 'window':
     case 'distinct':
     case 'set-operation':
-      return rows * (HASHED_ROW + BUFFERED_ROW);
+      return rows * (HASH_BUILD_COST + ROW_BUFFER_COST);
     default:
-      return Math.max(rows, plan.estimatedRows) * EVALUATED_ROW;
+      return Math.max(rows, plan.estimatedRows) * ROW_EVAL_COST;
   }
 }
 

@@ -11,7 +11,7 @@ import { findsRecords } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import type { AccessPath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { DISK_SEEK, PROBING_ROW } from './cost-units.ts';
+import { DISK_SEEK_COST, HASH_PROBE_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { accessPaths } from './path-choice.ts';
 import { type BuildContext, bindOuterColumns, buildInner } from './physical-inner.ts';
@@ -53,7 +53,7 @@ function cheapestLookup(plan: Join): KeyLookup | undefined {
   );
   if (named.length === 0) return undefined;
   const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
-  const costPerRow = PROBING_ROW + path.cost + diskCost(source, path);
+  const costPerRow = HASH_PROBE_COST + path.cost + diskCost(source, path);
   return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
 }
 
@@ -64,13 +64,13 @@ export function lookupSource({ type, right, conditions }: Join): DataSource | un
 }
 
 /** The number of rows of a table that are assumed to fit in the cache. */
-const ROWS_AT_HAND = 300_000;
+const MAX_CACHED_TABLE_ROWS = 300_000;
 
 /** Returns the I/O cost on top of the path's cost. The larger the table, the less of it is cached. */
 function diskCost({ figures }: DataSource, { index, covering, estimatedRows }: AccessPath): number {
-  const missing = Math.max(0, 1 - ROWS_AT_HAND / Math.max(1, figures.rows));
+  const missing = Math.max(0, 1 - MAX_CACHED_TABLE_ROWS / Math.max(1, figures.rows));
   const lookedUp = index === undefined || covering ? 0 : estimatedRows;
-  return missing * (DISK_SEEK + lookedUp);
+  return missing * (DISK_SEEK_COST + lookedUp);
 }
 
 /**

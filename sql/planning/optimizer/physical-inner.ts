@@ -5,7 +5,7 @@
 
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalPlan } from '../plan/physical-plan.ts';
-import { ctesOf, freeUids, hasSideEffects, isSteady, refersTo } from '../plan/plan-walk.ts';
+import { ctesOf, freeUids, hasSideEffects, isDeterministicPlan, refersTo } from '../plan/plan-walk.ts';
 import type { AccessPath } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { type OuterSlots, positionsOf } from './resolve.ts';
@@ -44,7 +44,7 @@ export function buildInner(
   const correlatedCtes = [...ctesOf(inner)].filter(({ plan }) => plan !== undefined && refersTo(plan, bound));
   const isRepeated = bindings.length > 0 || hasSideEffects(inner);
   const right = build(inner, { ...context, outer });
-  return { right, bindings, correlatedCtes, isRepeated, isSteady: isSteady(inner) };
+  return { right, bindings, correlatedCtes, isRepeated, isSteady: isDeterministicPlan(inner) };
 }
 
 /** Gives a parameter slot to each of `uids` that is a column of `left`. */

@@ -6,11 +6,11 @@
 
 import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { bothWays } from '../plan/plan-builders.ts';
+import { bothJoinOrders } from '../plan/plan-builders.ts';
 import { isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { probeCost, readCost } from './cost.ts';
-import { APPLIED_ROW, COMPARED_PAIR, HASHED_ROW, RUN_COST } from './cost-units.ts';
+import { APPLY_ROW_COST, HASH_BUILD_COST, PAIR_COMPARE_COST, SUBPLAN_START_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { withRangesOfRight } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
@@ -28,14 +28,14 @@ interface Candidate {
 }
 
 /** The cost of finding the first match of one row, with a margin for left rows that repeat a key. */
-const FIRST_MATCH = 4 * RUN_COST;
+const FIRST_MATCH_COST = 4 * SUBPLAN_START_COST;
 
 export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const locked = buildLockedLookup(plan, context, build);
   if (locked !== undefined) return locked;
   const narrowed = buildNarrowed(plan, context, build);
   if (narrowed !== undefined) return narrowed;
-  const joins = context.locksRows === true ? bothWays(plan) : bothWays(plan).map(withRangesOfRight);
+  const joins = context.locksRows === true ? bothJoinOrders(plan) : bothJoinOrders(plan).map(withRangesOfRight);
   const candidates = joins.map(
     (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
   );
@@ -53,9 +53,11 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
     if (lookup === undefined) continue;
     // A semi or anti join needs only the first match, whereas a batched lookup reads them all.
     const needsOne = join.type !== 'inner' && join.type !== 'left' && isPipeline(join.right);
-    if (needsOne && lookup.path.residual.length === 0) candidates.push(applied(estimateRows(join.left) * FIRST_MATCH));
+    if (needsOne && lookup.path.residual.length === 0)
+      candidates.push(applied(estimateRows(join.left) * FIRST_MATCH_COST));
     // Without an equality, a batched lookup would compare each left row with every row that the batch found.
-    if (equiKeys(join).left.length === 0) candidates.push(applied(lookup.cost + estimateRows(join.left) * APPLIED_ROW));
+    if (equiKeys(join).left.length === 0)
+      candidates.push(applied(lookup.cost + estimateRows(join.left) * APPLY_ROW_COST));
     else
       candidates.push({
         cost: readCost(join.left) + lookup.cost,
@@ -93,7 +95,7 @@ function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): Phy
 function plainCost(plan: Join): number {
   const [asking, kept] = [estimateRows(plan.left), estimateRows(plan.right)];
   const pairs = equiKeys(plan).left.length === 0 ? asking * kept : 0;
-  return readCost(plan.left) + readCost(plan.right) + kept * HASHED_ROW + asking + pairs * COMPARED_PAIR;
+  return readCost(plan.left) + readCost(plan.right) + kept * HASH_BUILD_COST + asking + pairs * PAIR_COMPARE_COST;
 }
 
 function buildPlainJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {

@@ -5,7 +5,7 @@ import { determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Projection, Selection } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
 import { hasSideEffects } from '../plan/plan-walk.ts';
-import { readsAnyColumns } from './access-path.ts';
+import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { Resolver } from './resolve.ts';
@@ -44,7 +44,7 @@ export function buildAggregate(
   const most = context.given === undefined ? Number.POSITIVE_INFINITY : Math.max(1, child.estimatedRows);
   const estimatedRows = Math.min(most, Math.round(estimateRows(plan)));
   const groupBy = resolver.all(plan.groupBy);
-  const determined = groupBy.length > 1 && readsAnyColumns(plan.child) ? determinedKeys(plan.child, plan.groupBy) : [];
+  const determined = groupBy.length > 1 && usesAnyColumnar(plan.child) ? determinedKeys(plan.child, plan.groupBy) : [];
   return {
     kind: 'aggregate',
     columns,

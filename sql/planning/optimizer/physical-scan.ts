@@ -5,7 +5,7 @@ import { columnUids } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
-import { type AccessPath, ordersByUnsignedSuffix, providesOrder, readsColumns } from './access-path.ts';
+import { type AccessPath, ordersByUnsignedSuffix, providesOrder, usesColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -58,7 +58,7 @@ export function buildPath(
     ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),
     ...(path.merged && { merged: path.merged.map((side) => resolved(side, values)) }),
     ...(skipping && { skipping: { ...skipping, ranges: mapRanges(skipping.ranges, values.expression) } }),
-    ...(readsColumns(plan) ? { isColumnar: true } : {}),
+    ...(usesColumnar(plan) ? { isColumnar: true } : {}),
   };
   const { search } = path;
   if (search === undefined || lock !== undefined || given !== undefined) return scan;

@@ -9,7 +9,7 @@ import type { ColumnExpression, Expression, FieldType } from '../../../engine/in
 import type { DagExecutor, DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
 import { columnUids, rewrite } from '../plan/expressions.ts';
 import type { PhysicalLookup, PhysicalPlan, PhysicalReader, PhysicalScan } from '../plan/physical-plan.ts';
-import { heldColumns } from './access-path.ts';
+import { coveredColumns } from './access-path.ts';
 
 export interface LookupReader extends PhysicalReader {
   readonly lookup: PhysicalLookup;
@@ -68,7 +68,7 @@ export function isForIndex(reader: PhysicalReader, condition: Expression): boole
   const { scan, dag } = reader;
   if (scan.index === undefined || reader.lookup === undefined) return false;
   if (dag.executors.some(({ kind }) => kind === 'projection')) return false;
-  const held = heldColumns(scan.table, scan.index);
+  const held = coveredColumns(scan.table, scan.index);
   return [...columnUids(condition)].every((at) => held.has(scan.offsets[at] ?? Number.NaN));
 }
 

@@ -34,7 +34,7 @@ import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withL
 
 /** Functions with branches that may never be taken, so their arguments are not precomputed. */
 const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
-const CONDITION_SHARE = 0.5;
+const CONDITION_SELECTIVITY = 0.5;
 
 type TopN = Extract<PhysicalPlan, { kind: 'top-n' }>;
 
@@ -44,7 +44,7 @@ export function pushDown(
   stores: CoprocessorAbilities,
 ): (plan: PhysicalPlan) => PhysicalPlan {
   const rule = new PushDown(context, stores);
-  return (plan) => settled(rule.place(plan));
+  return (plan) => revertUselessPushdown(rule.place(plan));
 }
 
 class PushDown {
@@ -72,45 +72,51 @@ class PushDown {
         return this.#scan(plan);
       case 'filter': {
         const child = this.place(plan.child);
-        return isOpen(child) && plan.isConstant !== true
+        return isExtensibleReader(child) && plan.isConstant !== true
           ? this.#filter(child, plan.conditions, plan)
-          : { ...plan, child: settled(child) };
+          : { ...plan, child: revertUselessPushdown(child) };
       }
       case 'project': {
         const child = this.place(plan.child);
-        const pushed = isOpen(child) ? this.#project(child, plan.expressions, plan.columns) : undefined;
-        return pushed ?? { ...plan, child: settled(child) };
+        const pushed = isExtensibleReader(child) ? this.#project(child, plan.expressions, plan.columns) : undefined;
+        return pushed ?? { ...plan, child: revertUselessPushdown(child) };
       }
       case 'aggregate': {
         const child = this.place(plan.child);
-        const pushed = isWhole(child) ? this.#aggregate({ ...plan, isOrdered: false }, child) : undefined;
-        return pushed ?? { ...plan, child: settled(child) };
+        const pushed = isExtensibleScan(child) ? this.#aggregate({ ...plan, isOrdered: false }, child) : undefined;
+        return pushed ?? { ...plan, child: revertUselessPushdown(child) };
       }
       case 'distinct': {
         const child = this.place(plan.child);
-        return { ...plan, child: (isWhole(child) ? this.#ifRun(distinct(plan, child)) : undefined) ?? settled(child) };
+        return {
+          ...plan,
+          child:
+            (isExtensibleScan(child) ? this.#ifSupported(distinct(plan, child)) : undefined) ??
+            revertUselessPushdown(child),
+        };
       }
       case 'top-n': {
         const child = this.place(plan.child);
-        if (plan.found === 'all') return { ...plan, child: settled(child) };
-        const pushed = isWhole(child)
+        if (plan.found === 'all') return { ...plan, child: revertUselessPushdown(child) };
+        const pushed = isExtensibleScan(child)
           ? this.#topN(plan, child)
           : this.#belowProjection(plan.child, (reader, project) => this.#topN(overInput(plan, project), reader));
-        return { ...plan, child: pushed ?? settled(child) };
+        return { ...plan, child: pushed ?? revertUselessPushdown(child) };
       }
       case 'limit': {
         const child = this.place(plan.child);
         const { count, offset } = plan;
-        if (plan.found === 'all') return { ...plan, child: settled(child) };
+        if (plan.found === 'all') return { ...plan, child: revertUselessPushdown(child) };
         const limit = { kind: 'limit', count, offset } as const;
-        if (isLookup(child)) return { ...plan, child: settled(this.#ifRun(withLimit(child, limit)) ?? child) };
+        if (isLookup(child))
+          return { ...plan, child: revertUselessPushdown(this.#ifSupported(withLimit(child, limit)) ?? child) };
         const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
-          this.#ifRun(extend(reader, limit, { rows: plan.estimatedRows }));
-        const pushed = isOpen(child) ? limited(child) : this.#belowProjection(plan.child, limited);
-        return { ...plan, child: pushed ?? settled(child) };
+          this.#ifSupported(extend(reader, limit, { rows: plan.estimatedRows }));
+        const pushed = isExtensibleReader(child) ? limited(child) : this.#belowProjection(plan.child, limited);
+        return { ...plan, child: pushed ?? revertUselessPushdown(child) };
       }
       default:
-        return mapPhysicalChildren(plan, (child) => settled(this.place(child)));
+        return mapPhysicalChildren(plan, (child) => revertUselessPushdown(this.place(child)));
     }
   }
 
@@ -121,12 +127,12 @@ class PushDown {
   ): PhysicalProject | undefined {
     if (plan.kind !== 'project' || plan.expressions.some(isVolatile)) return undefined;
     const input = this.place(plan.child);
-    const child = isWhole(input) ? push(input, plan) : undefined;
+    const child = isExtensibleScan(input) ? push(input, plan) : undefined;
     return child && { ...plan, child };
   }
 
   /** Returns the reader if the stores run its DAGs. */
-  #ifRun(reader: PhysicalReader): PhysicalReader | undefined {
+  #ifSupported(reader: PhysicalReader): PhysicalReader | undefined {
     const { dag, lookup } = reader;
     return this.#stores.runs(dag) && (lookup === undefined || this.#stores.runs(lookup.dag)) ? reader : undefined;
   }
@@ -149,7 +155,7 @@ class PushDown {
     const scan: PhysicalScan = { ...plan, conditions: [] };
     const reader: PhysicalReader = { kind: 'reader', columns, estimatedRows, scan, dag, computed: [] };
     const open = isLookup ? lookupReader(reader, this.#context.rowIdType) : reader;
-    if (this.#ifRun(open) === undefined || (isLookup && !this.#stores.looksUp(open.dag))) return plan;
+    if (this.#ifSupported(open) === undefined || (isLookup && !this.#stores.looksUp(open.dag))) return plan;
     return plan.conditions.length === 0 ? open : this.#filter(open, plan.conditions, plan);
   }
 
@@ -157,21 +163,21 @@ class PushDown {
     const near: Expression[] = [];
     const far: Expression[] = [];
     const nearest: Expression[] = [];
-    const parts = new Parts(this.#context, this.#stores);
+    const parts = new PushableExpressions(this.#context, this.#stores);
     for (const condition of conditions) {
       const part = this.#stores.filters(condition) ? parts.part(condition) : undefined;
       if (part === undefined) far.push(condition);
       else if (isForIndex(reader, part)) nearest.push(part);
       else near.push(part);
     }
-    const rows = far.length === 0 ? whole.estimatedRows : Math.max(1, reader.estimatedRows * CONDITION_SHARE);
+    const rows = far.length === 0 ? whole.estimatedRows : Math.max(1, reader.estimatedRows * CONDITION_SELECTIVITY);
     const options = { rows: Math.round(rows), computed: parts.computed };
     const entries = nearest.length === 0 ? reader : withConditions(reader, nearest, options);
     const computed = nearest.length === 0 ? options : { rows: options.rows };
     const below = near.length === 0 ? entries : extend(entries, { kind: 'selection', conditions: near }, computed);
     if (far.length === 0) return below;
     const { columns, estimatedRows } = whole;
-    return { kind: 'filter', columns, estimatedRows, child: settled(below), conditions: far };
+    return { kind: 'filter', columns, estimatedRows, child: revertUselessPushdown(below), conditions: far };
   }
 
   #project(
@@ -179,16 +185,16 @@ class PushDown {
     expressions: readonly Expression[],
     columns: readonly PlanColumn[],
   ): PhysicalReader | undefined {
-    const parts = new Parts(this.#context, this.#stores);
+    const parts = new PushableExpressions(this.#context, this.#stores);
     const pushed = parts.all(expressions);
     if (pushed === undefined || (reader.lookup !== undefined && reader.dag.executors.length === 0)) return undefined;
     const options = { rows: reader.estimatedRows, columns, computed: parts.computed };
     const handle = reader.lookup === undefined ? [] : [handleColumn(reader)];
-    return this.#ifRun(extend(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options));
+    return this.#ifSupported(extend(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options));
   }
 
   #aggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
-    const parts = new Parts(this.#context, this.#stores);
+    const parts = new PushableExpressions(this.#context, this.#stores);
     const halves = splitAggregation(plan, {
       resolve: this.#context.resolveOptions,
       all: (expressions) => parts.all(expressions),
@@ -197,23 +203,23 @@ class PushDown {
     if (halves === undefined) return undefined;
     const { groupBy, aggregates, columns } = halves;
     const options = { rows: plan.estimatedRows, columns, computed: parts.computed };
-    const partial = this.#ifRun(extend(reader, { kind: 'aggregation', groupBy, aggregates }, options));
+    const partial = this.#ifSupported(extend(reader, { kind: 'aggregation', groupBy, aggregates }, options));
     return partial && halves.final(partial);
   }
 
   #topN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
-    const parts = new Parts(this.#context, this.#stores);
+    const parts = new PushableExpressions(this.#context, this.#stores);
     const keys = parts.all(plan.items.map(({ expression }) => expression));
     if (keys === undefined) return undefined;
     const items = plan.items.map(({ descending }, i) => ({ expression: keys[i] as Expression, descending }));
     const { count, offset } = plan;
     const options = { rows: plan.estimatedRows, computed: parts.computed };
-    return this.#ifRun(extend(reader, { kind: 'top-n', items, count, offset }, options));
+    return this.#ifSupported(extend(reader, { kind: 'top-n', items, count, offset }, options));
   }
 }
 
 /** Rewrites expressions for a store, and collects the subexpressions that the gateway must precompute. */
-class Parts {
+class PushableExpressions {
   readonly computed: { slot: number; expression: Expression }[] = [];
   readonly #context: OptimizerContext;
   readonly #stores: CoprocessorAbilities;
@@ -264,7 +270,7 @@ class Parts {
  * Reverts a reader to a plain scan if nothing was pushed and most columns are read, because raw rows are cheaper to
  * send.
  */
-function settled(plan: PhysicalPlan): PhysicalPlan {
+function revertUselessPushdown(plan: PhysicalPlan): PhysicalPlan {
   if (plan.kind !== 'reader' || plan.dag.executors.length > 0) return plan;
   const { offsets, table } = plan.scan;
   if (plan.lookup !== undefined) return plan.lookup.conditions.length > 0 ? plan : plan.scan;
@@ -272,15 +278,15 @@ function settled(plan: PhysicalPlan): PhysicalPlan {
 }
 
 /** Returns whether the plan is a reader to which more operators can be added. */
-function isOpen(plan: PhysicalPlan): plan is PhysicalReader {
+function isExtensibleReader(plan: PhysicalPlan): plan is PhysicalReader {
   if (plan.kind !== 'reader') return false;
   const last = plan.dag.executors.at(-1);
   return last === undefined || last.kind === 'selection' || last.kind === 'projection';
 }
 
-/** Like `isOpen`, but excludes index lookups, whose rows are reordered after they are computed. */
-function isWhole(plan: PhysicalPlan): plan is PhysicalReader {
-  return isOpen(plan) && plan.lookup === undefined;
+/** Like `isExtensibleReader`, but excludes index lookups, whose rows are reordered after they are computed. */
+function isExtensibleScan(plan: PhysicalPlan): plan is PhysicalReader {
+  return isExtensibleReader(plan) && plan.lookup === undefined;
 }
 
 function extend(

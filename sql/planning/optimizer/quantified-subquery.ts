@@ -17,9 +17,9 @@ import { firstRow, fixedSelect, join, select, sort, unionAll } from '../plan/pla
 import { hasSideEffects, refersTo } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { lookupCost, readCost } from './cost.ts';
-import { RUN_COST } from './cost-units.ts';
+import { SUBPLAN_START_COST } from './cost-units.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
-import { shareOf } from './selectivity.ts';
+import { selectivityOf } from './selectivity.ts';
 
 export interface DecidingRow {
   readonly plan: LogicalPlan;
@@ -44,12 +44,12 @@ export function decidingRow(
   if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
   if (touches(value, uidsOf(right.columns))) return undefined;
   const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
-  let cost = RUN_COST + lookupCost(join('semi', left, right, [comparison]), asking);
+  let cost = SUBPLAN_START_COST + lookupCost(join('semi', left, right, [comparison]), asking);
   if (!(asking * cost < readCost(right))) return undefined;
   const branches: LogicalPlan[] = [firstRow(where(comparison))];
   if (mayBeNull(column, right)) {
     const nulls = where(isNull(column));
-    cost += 2 * RUN_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
+    cost += 2 * SUBPLAN_START_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
     branches.push(firstRow(nulls));
   }
   if (mayBeNull(value, left)) branches.push(fixedSelect(firstRow(right), [isNull(value)]));
@@ -70,7 +70,8 @@ function decidingRowOfSeveral(
   asking: number,
 ): DecidingRow | undefined {
   const comparison = connected('and', equalities);
-  if (isVolatile(comparison) || hasSideEffects(right) || asking * RUN_COST >= readCost(right)) return undefined;
+  if (isVolatile(comparison) || hasSideEffects(right) || asking * SUBPLAN_START_COST >= readCost(right))
+    return undefined;
   const where = (...conditions: Expression[]): LogicalPlan => pushDownPredicates(select(right, conditions));
   const compared = right.columns.filter(({ uid }) => columnUids(comparison).has(uid));
   const isUnknown = isNull(comparison);
@@ -81,14 +82,14 @@ function decidingRowOfSeveral(
     const others = equalities.filter((other) => other !== key);
     const untilMatch = (rows: LogicalPlan): number => readCost(rows) / Math.max(1, estimateRows(select(rows, others)));
     const branches: LogicalPlan[] = [firstRow(where(...equalities)), firstRow(where(key, isUnknown))];
-    let cost = 2 * (RUN_COST + lookupCost(join('semi', left, right, [key]), asking));
+    let cost = 2 * (SUBPLAN_START_COST + lookupCost(join('semi', left, right, [key]), asking));
     if (mayBeNull(column, right)) {
       branches.push(firstRow(where(isNull(column), isUnknown)));
-      cost += RUN_COST + untilMatch(where(isNull(column)));
+      cost += SUBPLAN_START_COST + untilMatch(where(isNull(column)));
     }
     if (mayBeNull(value, left)) {
       branches.push(fixedSelect(firstRow(where(isUnknown)), [isNull(value)]));
-      cost += shareOf(isNull(value), columnOrigins(left)) * untilMatch(right);
+      cost += selectivityOf(isNull(value), columnOrigins(left)) * untilMatch(right);
     }
     if (asking * cost < readCost(right) && cost < (best?.cost ?? Number.POSITIVE_INFINITY))
       best = { plan: firstRow(unionAll(branches, compared)), cost };
@@ -113,7 +114,7 @@ export function asAntiJoin(
 }
 
 /** For each operator, whether the largest right-hand value is the one most likely to satisfy it. */
-const WANTS_GREATEST: Readonly<Record<string, boolean>> = { '<': true, '<=': true, '>': false, '>=': false };
+const USES_MAX: Readonly<Record<string, boolean>> = { '<': true, '<=': true, '>': false, '>=': false };
 /** Below this number of pairs, the rewrite is not worthwhile. */
 const MANY_PAIRS = 10_000;
 
@@ -127,7 +128,7 @@ export function extremeRows(
   comparison: Expression,
   countsNull: boolean,
 ): LogicalPlan | undefined {
-  const wantsGreatest = comparison.kind === 'call' ? WANTS_GREATEST[comparison.name] : undefined;
+  const wantsGreatest = comparison.kind === 'call' ? USES_MAX[comparison.name] : undefined;
   if (comparison.kind !== 'call' || wantsGreatest === undefined) return undefined;
   const [asking, own] = [uidsOf(left.columns), uidsOf(right.columns)];
   const side = comparison.args.findIndex((arg) => touches(arg, own));

@@ -5,12 +5,12 @@ import type { ColumnEstimates, TableEstimates, ValueBound } from '../../schema/s
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
 import { columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
-import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
+import { SPATIAL_SELECTIVITY, spatialRelation } from './spatial-conditions.ts';
 
-const EQUALITY = 0.05;
-const RANGE = 0.33;
-const OTHER = 0.5;
-const LIKE = 0.1;
+const EQUALITY_SELECTIVITY = 0.05;
+const RANGE_SELECTIVITY = 0.33;
+const DEFAULT_SELECTIVITY = 0.5;
+const LIKE_SELECTIVITY = 0.1;
 
 /** Returns the selectivity of a conjunction. */
 export function selectivityOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
@@ -18,7 +18,8 @@ export function selectivityOfAll(conditions: readonly Expression[], origins: Col
   // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
   const parts = conditions.flatMap((condition) => conjuncts(condition)).filter((part) => !isExecutionConstant(part));
   let share = 1;
-  for (const part of withoutWiderLists(parts, origins)) if (!facts.take(part, origins)) share *= shareOf(part, origins);
+  for (const part of withoutWiderLists(parts, origins))
+    if (!facts.take(part, origins)) share *= selectivityOf(part, origins);
   return share * facts.share();
 }
 
@@ -35,7 +36,7 @@ function withoutWiderLists(parts: readonly Expression[], origins: ColumnOrigins)
     const [uid, other] = columnUids(list);
     if (uid === undefined || other !== undefined) continue;
     const known = narrowest.get(uid);
-    const isNarrower = known === undefined || shareOf(list, origins) < shareOf(known, origins);
+    const isNarrower = known === undefined || selectivityOf(list, origins) < selectivityOf(known, origins);
     if (known !== undefined && known !== list) wider.add(isNarrower ? known : list);
     if (isNarrower) narrowest.set(uid, list);
   }
@@ -79,12 +80,12 @@ class Facts {
     for (const [column, { rows, low, high }] of this.#bounds) {
       share *= rows === 0 ? 0 : column.rowsBetween(low, high) / rows;
     }
-    for (const [{ figures }, columns] of this.#equal) share *= shareOfEqual(figures, columns);
+    for (const [{ figures }, columns] of this.#equal) share *= equalitySelectivity(figures, columns);
     return share;
   }
 }
 
-function shareOfEqual(figures: TableEstimates, columns: ReadonlyMap<number, readonly Expression[]>): number {
+function equalitySelectivity(figures: TableEstimates, columns: ReadonlyMap<number, readonly Expression[]>): number {
   if (figures.rows === 0) return 0;
   if (!figures.isCollected || columns.size === 1) {
     let share = 1;
@@ -149,24 +150,24 @@ export function originOf(expression: Expression, origins: ColumnOrigins): Column
   return inner?.kind === 'column' && isKept ? origins.get(inner.index) : undefined;
 }
 
-export function shareOf(condition: Expression, origins: ColumnOrigins): number {
-  if (spatialRelation(condition) !== undefined) return SPATIAL_SHARE;
-  if (condition.kind !== 'call') return OTHER;
+export function selectivityOf(condition: Expression, origins: ColumnOrigins): number {
+  if (spatialRelation(condition) !== undefined) return SPATIAL_SELECTIVITY;
+  if (condition.kind !== 'call') return DEFAULT_SELECTIVITY;
   const { args } = condition;
   switch (condition.name) {
     case 'and':
       return selectivityOfAll(args, origins);
     case 'or':
-      return 1 - args.reduce((none, arg) => none * (1 - shareOf(arg, origins)), 1);
+      return 1 - args.reduce((none, arg) => none * (1 - selectivityOf(arg, origins)), 1);
     case 'not':
-      return args[0] === undefined ? OTHER : shareOfNot(args[0], origins);
+      return args[0] === undefined ? DEFAULT_SELECTIVITY : notSelectivity(args[0], origins);
     case 'is null':
     case 'is unknown':
-      return shareOfNull(args[0], origins);
+      return isNullSelectivity(args[0], origins);
     case 'is not null':
-      return 1 - shareOfNull(args[0], origins);
+      return 1 - isNullSelectivity(args[0], origins);
     case '<>':
-      return Math.max(0, notNull(args, origins) - shareOf({ ...condition, name: '=' }, origins));
+      return Math.max(0, notNull(args, origins) - selectivityOf({ ...condition, name: '=' }, origins));
     case '<=>':
     case '=':
     case 'in':
@@ -174,38 +175,42 @@ export function shareOf(condition: Expression, origins: ColumnOrigins): number {
     case '<=':
     case '>':
     case '>=':
-      return shareOfComparison(condition, origins);
+      return comparisonSelectivity(condition, origins);
     case 'between':
-      return shareOfBetween(condition, origins);
+      return betweenSelectivity(condition, origins);
     case 'like':
-      return shareOfLike(condition, origins);
+      return likeSelectivity(condition, origins);
     default:
-      return OTHER;
+      return DEFAULT_SELECTIVITY;
   }
 }
 
 /** A row for which the condition is NULL passes neither it nor its negation. */
-function shareOfNot(condition: Expression, origins: ColumnOrigins): number {
-  const passing = shareOf(condition, origins);
+function notSelectivity(condition: Expression, origins: ColumnOrigins): number {
+  const passing = selectivityOf(condition, origins);
   if (condition.kind !== 'call' || condition.name === 'is null') return 1 - passing;
   return Math.max(0, notNull(condition.args, origins) - passing);
 }
 
 function notNull(args: readonly Expression[], origins: ColumnOrigins): number {
-  return args.reduce((share, arg) => (arg.kind === 'column' ? share * (1 - shareOfNull(arg, origins)) : share), 1);
+  return args.reduce(
+    (share, arg) => (arg.kind === 'column' ? share * (1 - isNullSelectivity(arg, origins)) : share),
+    1,
+  );
 }
 
-function shareOfNull(column: Expression | undefined, origins: ColumnOrigins): number {
+function isNullSelectivity(column: Expression | undefined, origins: ColumnOrigins): number {
   const origin = column === undefined ? undefined : originOf(column, origins);
-  if (origin === undefined) return EQUALITY;
+  if (origin === undefined) return EQUALITY_SELECTIVITY;
   const { figures } = origin.source;
   return figures.rows === 0 ? 0 : figures.column(origin.offset).nullRows / figures.rows;
 }
 
-function shareOfComparison(condition: CallExpression, origins: ColumnOrigins): number {
+function comparisonSelectivity(condition: CallExpression, origins: ColumnOrigins): number {
   const name = condition.name === '<=>' ? '=' : condition.name;
   const comparison = comparisonOf({ ...condition, name }, origins);
-  if (comparison === undefined) return isRange(name) ? RANGE : shareOfEqualColumns(condition.args, origins);
+  if (comparison === undefined)
+    return isRange(name) ? RANGE_SELECTIVITY : equalColumnsSelectivity(condition.args, origins);
   const { origin, operator, values } = comparison;
   const { figures } = origin.source;
   if (figures.rows === 0) return 0;
@@ -217,30 +222,30 @@ function shareOfComparison(condition: CallExpression, origins: ColumnOrigins): n
 }
 
 /** Assumes that every value of the side with fewer distinct values also occurs on the other side. */
-function shareOfEqualColumns(sides: readonly Expression[], origins: ColumnOrigins): number {
+function equalColumnsSelectivity(sides: readonly Expression[], origins: ColumnOrigins): number {
   let most = 0;
   for (const side of sides) {
     const origin = originOf(side, origins);
     if (origin?.source.figures.isCollected !== true) continue;
     most = Math.max(most, origin.source.figures.column(origin.offset).distinct);
   }
-  return most === 0 ? EQUALITY : 1 / most;
+  return most === 0 ? EQUALITY_SELECTIVITY : 1 / most;
 }
 
-function shareOfBetween({ args }: CallExpression, origins: ColumnOrigins): number {
+function betweenSelectivity({ args }: CallExpression, origins: ColumnOrigins): number {
   const [value, low, high] = args;
   const origin = value === undefined ? undefined : originOf(value, origins);
-  if (origin === undefined || low === undefined || high === undefined) return RANGE * RANGE;
-  if (!isFixed(low, origins) || !isFixed(high, origins)) return RANGE * RANGE;
+  if (origin === undefined || low === undefined || high === undefined) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
+  if (!isFixed(low, origins) || !isFixed(high, origins)) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
   const { figures } = origin.source;
   const bounds = [low, high].map((bound) => ({ value: bound, open: false }));
   return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsBetween(bounds[0], bounds[1]) / figures.rows;
 }
 
-function shareOfLike({ args }: CallExpression, origins: ColumnOrigins): number {
+function likeSelectivity({ args }: CallExpression, origins: ColumnOrigins): number {
   const [text, pattern] = args;
   const origin = text === undefined ? undefined : originOf(text, origins);
-  if (origin === undefined || pattern === undefined) return LIKE;
+  if (origin === undefined || pattern === undefined) return LIKE_SELECTIVITY;
   const { figures } = origin.source;
   return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsLike(pattern) / figures.rows;
 }

@@ -17,7 +17,7 @@ import {
   rangesOver,
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { SEEK_COST, SKIPPING_READ, scannedRowCost } from './cost-units.ts';
+import { SEEK_COST, SKIP_SCAN_READ_COST, scannedRowCost } from './cost-units.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
 /** Returns the variants of a range path that skip. A statement that locks rows has none, because it locks ranges. */
@@ -27,7 +27,7 @@ export function skippingPaths(
   conjuncts: readonly Conjunct[],
 ): readonly AccessPath[] {
   const { lock, figures, table, groups } = source;
-  if (lock !== undefined || !figures.isCollected || path.cost <= 2 * SKIPPING_READ) return [];
+  if (lock !== undefined || !figures.isCollected || path.cost <= 2 * SKIP_SCAN_READ_COST) return [];
   if (findsRecords(path) || path.listedKeys !== undefined || (path.index === undefined && !table.isCommonHandle))
     return [];
   const parts = keyParts(table, path.index);
@@ -85,7 +85,7 @@ function skippingPath(
     1,
     loose === undefined ? inRanges : Math.min(inRanges, estimatedGroups * reads * perMatch),
   );
-  const seeking = estimatedGroups * ((1 + reads) * SKIPPING_READ + seeks * SEEK_COST);
+  const seeking = estimatedGroups * ((1 + reads) * SKIP_SCAN_READ_COST + seeks * SEEK_COST);
   return {
     ...path,
     ranges: outer,

@@ -3,7 +3,7 @@
 import type { Expression } from '../../../engine/index.ts';
 
 /** The assumed fraction of rows that pass such a condition. */
-export const SPATIAL_SHARE = 0.001;
+export const SPATIAL_SELECTIVITY = 0.001;
 
 const RELATIONS = /^(st_|mbr)(contains|within|intersects|covers|coveredby|equals|overlaps|touches|crosses)$/;
 

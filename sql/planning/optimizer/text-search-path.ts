@@ -6,7 +6,7 @@ import type { DataSource } from '../plan/logical-plan.ts';
 import { type AccessPath, type TextSearchAccess, unrangedPath } from './access-path.ts';
 import { LOOKUP_COST } from './cost-units.ts';
 
-const MATCHING_SHARE = 0.05;
+const MATCH_SELECTIVITY = 0.05;
 
 /** Returns the path if a condition rejects the rows without relevance, such as MATCH itself or `MATCH > 0`. */
 export function searchPath(source: DataSource): AccessPath | undefined {
@@ -14,7 +14,7 @@ export function searchPath(source: DataSource): AccessPath | undefined {
     const search = searchFor(condition);
     if (search === undefined || (search.readsAllIf !== undefined && !source.figures.isFalse(search.readsAllIf)))
       continue;
-    const estimatedRows = Math.max(1, source.estimatedRows * MATCHING_SHARE);
+    const estimatedRows = Math.max(1, source.estimatedRows * MATCH_SELECTIVITY);
     return { ...unrangedPath(source, estimatedRows, estimatedRows * (1 + LOOKUP_COST)), search };
   }
   return undefined;

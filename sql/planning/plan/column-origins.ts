@@ -11,14 +11,14 @@ export interface ColumnOrigin {
 /** By uid. */
 export type ColumnOrigins = ReadonlyMap<number, ColumnOrigin>;
 
-const known = new WeakMap<LogicalPlan, ColumnOrigins>();
+const originsCache = new WeakMap<LogicalPlan, ColumnOrigins>();
 
 /** Returns the origins of the columns of `plan` and of its inputs. Plans are immutable, so the result is cached. */
 export function columnOrigins(plan: LogicalPlan): ColumnOrigins {
-  let origins = known.get(plan);
+  let origins = originsCache.get(plan);
   if (origins === undefined) {
     origins = findOrigins(plan);
-    known.set(plan, origins);
+    originsCache.set(plan, origins);
   }
   return origins;
 }

@@ -8,26 +8,26 @@ import type { Expression } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import { childrenOf, type LogicalPlan } from './logical-plan.ts';
 
-/** An expression may have this many nodes, plus `NODES_PER_WRITTEN` for each node in the SQL text. */
+/** An expression may have this many nodes, plus `MAX_EXPANSION_FACTOR` for each node in the SQL text. */
 const MAX_NODES = 1 << 17;
-const NODES_PER_WRITTEN = 64;
+const MAX_EXPANSION_FACTOR = 64;
 /** The maximum number of queries added by repeated references to views and CTEs. */
 const MAX_REPEATED_QUERIES = 1 << 15;
 /** A view counts as several queries, because it is parsed and bound at each reference. */
 const QUERIES_PER_VIEW = 8;
 /** Smaller expressions are cheaper to count again than to cache. */
-const REMEMBERED_NODES = 32;
+const MIN_NODES_TO_CACHE = 32;
 
-const counted = new WeakMap<Expression, number>();
+const nodeCountCache = new WeakMap<Expression, number>();
 
 /** Counts nodes. A shared subexpression counts once per use. */
 export function nodeCount(expression: Expression): number {
   if (expression.kind !== 'call') return 1;
-  let count = counted.get(expression);
+  let count = nodeCountCache.get(expression);
   if (count !== undefined) return count;
   count = 1;
   for (const arg of expression.args) count += nodeCount(arg);
-  if (count >= REMEMBERED_NODES) counted.set(expression, count);
+  if (count >= MIN_NODES_TO_CACHE) nodeCountCache.set(expression, count);
   return count;
 }
 
@@ -43,7 +43,7 @@ export class Expansion {
 
   /** Accounts for one AST node that was bound to `bound`, and returns `bound`. */
   expression(bound: Expression): Expression {
-    if (nodeCount(bound) > MAX_NODES + NODES_PER_WRITTEN * ++this.#written) throw nestingTooDeep();
+    if (nodeCount(bound) > MAX_NODES + MAX_EXPANSION_FACTOR * ++this.#written) throw nestingTooDeep();
     return bound;
   }
 

@@ -128,7 +128,7 @@ export interface JsonTablePlan {
 }
 
 /** A function that may wait, and so cannot run inside an expression: a stored function or LOAD_FILE(). */
-export type WaitingFunction = ProgramInfo | 'load_file';
+export type AsyncSqlFunction = ProgramInfo | 'load_file';
 
 /**
  * A call of such a function, which produces one row with the result. The arguments may depend on the row of an
@@ -137,7 +137,7 @@ export type WaitingFunction = ProgramInfo | 'load_file';
 export interface StoredCall {
   readonly kind: 'stored-call';
   readonly columns: readonly PlanColumn[];
-  readonly program: WaitingFunction;
+  readonly program: AsyncSqlFunction;
   /** The function may write rows, use session state or generate values, whatever its definition declares. */
   readonly hasEffects: boolean;
   readonly args: readonly Expression[];

@@ -120,7 +120,7 @@ function swapSides(plan: Join): Join {
 const swappedJoins = new WeakMap<Join, Join>();
 
 /** Returns the join, and also its mirror image if the sides may be exchanged. */
-export function bothWays(plan: Join): readonly Join[] {
+export function bothJoinOrders(plan: Join): readonly Join[] {
   return plan.type === 'inner' && !plan.straight ? [plan, memoized(swappedJoins, plan, swapSides)] : [plan];
 }
 

@@ -165,18 +165,19 @@ export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
 /** Returns whether a plan calls a function that has side effects or returns a different value each time. */
 export function hasSideEffects(plan: LogicalPlan): boolean {
   for (const node of nodesOf(plan))
-    if (isUnsteadyCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
+    if (isNondeterministicCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
   return false;
 }
 
 /** Returns whether repeated runs of a plan within one statement give the same result for the same outer values. */
-export function isSteady(plan: LogicalPlan): boolean {
-  for (const node of nodesOf(plan)) if (isUnsteadyCall(node) || !expressionsOf(node).every(isPure)) return false;
+export function isDeterministicPlan(plan: LogicalPlan): boolean {
+  for (const node of nodesOf(plan))
+    if (isNondeterministicCall(node) || !expressionsOf(node).every(isPure)) return false;
   return true;
 }
 
 /** Returns true for LOAD_FILE() and for a stored function that is not declared DETERMINISTIC. */
-function isUnsteadyCall(plan: LogicalPlan): boolean {
+function isNondeterministicCall(plan: LogicalPlan): boolean {
   if (plan.kind !== 'stored-call') return false;
   return plan.program === 'load_file' || plan.program.routine?.isDeterministic !== true;
 }

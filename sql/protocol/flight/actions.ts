@@ -10,7 +10,7 @@ import type { FlightLogin } from './flight-login.ts';
 type Action = (login: FlightLogin, body: Uint8Array, arrow: Arrow) => Promise<Uint8Array | undefined>;
 
 /** Decodes the message inside an action's protobuf `Any`. */
-function inside<T>(type: MessageType<T>, body: Uint8Array): T {
+function unpackAny<T>(type: MessageType<T>, body: Uint8Array): T {
   return type.decode(commandIn(body).value);
 }
 
@@ -50,7 +50,7 @@ const text = (value: string): flight.SessionOptionValue => ({ optionValue: { $ca
 
 export const actions: Readonly<Record<string, Action>> = {
   CreatePreparedStatement: async (login, body, arrow) => {
-    const { query, transactionId } = inside(flightSql.ActionCreatePreparedStatementRequest, body);
+    const { query, transactionId } = unpackAny(flightSql.ActionCreatePreparedStatementRequest, body);
     const { handle, info } = await login.prepare(query, transactionId);
     return commandOf('ActionCreatePreparedStatementResult', flightSql.ActionCreatePreparedStatementResult, {
       preparedStatementHandle: handle,
@@ -59,7 +59,7 @@ export const actions: Readonly<Record<string, Action>> = {
     });
   },
   ClosePreparedStatement: async (login, body) => {
-    const { preparedStatementHandle } = inside(flightSql.ActionClosePreparedStatementRequest, body);
+    const { preparedStatementHandle } = unpackAny(flightSql.ActionClosePreparedStatementRequest, body);
     const { session, statementId } = login.take('statement', preparedStatementHandle);
     await session.closeStatement(statementId);
     return undefined;
@@ -69,19 +69,19 @@ export const actions: Readonly<Record<string, Action>> = {
       transactionId: await login.begin(),
     }),
   EndTransaction: async (login, body) => {
-    const { transactionId, action } = inside(flightSql.ActionEndTransactionRequest, body);
+    const { transactionId, action } = unpackAny(flightSql.ActionEndTransactionRequest, body);
     const { END_TRANSACTION_COMMIT: commit } = flightSql.ActionEndTransactionRequest_EndTransaction;
     await login.end(transactionId, action === commit ? 'COMMIT' : 'ROLLBACK');
     return undefined;
   },
   BeginSavepoint: async (login, body) => {
-    const { transactionId, name } = inside(flightSql.ActionBeginSavepointRequest, body);
+    const { transactionId, name } = unpackAny(flightSql.ActionBeginSavepointRequest, body);
     return commandOf('ActionBeginSavepointResult', flightSql.ActionBeginSavepointResult, {
       savepointId: await login.beginSavepoint(transactionId, name),
     });
   },
   EndSavepoint: async (login, body) => {
-    const { savepointId, action } = inside(flightSql.ActionEndSavepointRequest, body);
+    const { savepointId, action } = unpackAny(flightSql.ActionEndSavepointRequest, body);
     const { END_SAVEPOINT_RELEASE: release } = flightSql.ActionEndSavepointRequest_EndSavepoint;
     await login.endSavepoint(savepointId, action === release ? 'RELEASE SAVEPOINT' : 'ROLLBACK TO SAVEPOINT');
     return undefined;
@@ -92,7 +92,7 @@ export const actions: Readonly<Record<string, Action>> = {
     return encodeMessage(flight.CancelFlightInfoResult, { status: flight.CancelStatus.CANCEL_STATUS_CANCELLED });
   },
   CancelQuery: async (login, body) => {
-    await cancel(login, flight.FlightInfo.decode(inside(flightSql.ActionCancelQueryRequest, body).info));
+    await cancel(login, flight.FlightInfo.decode(unpackAny(flightSql.ActionCancelQueryRequest, body).info));
     const { CANCEL_RESULT_CANCELLED: result } = flightSql.ActionCancelQueryResult_CancelResult;
     return commandOf('ActionCancelQueryResult', flightSql.ActionCancelQueryResult, { result });
   },

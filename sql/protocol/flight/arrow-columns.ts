@@ -18,7 +18,7 @@ type Value = Exclude<Datum, null>;
 
 const MICROS_PER_DAY = 86_400_000_000n;
 /** The precision that fits in 128 bits. MySQL's DECIMAL has up to 65 digits. */
-const MAX_SHORT_DIGITS = 38;
+const MAX_DECIMAL128_DIGITS = 38;
 
 export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
   switch (type.class) {
@@ -31,7 +31,7 @@ export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
     case 'decimal':
       return decimals(arrow, type);
     case 'datetime':
-      return type.name === 'date' ? days(arrow) : moments(arrow);
+      return type.name === 'date' ? days(arrow) : timestamps(arrow);
     case 'time':
       return longs(arrow, new arrow.DurationMicrosecond(), (value) => BigInt(value as number));
     case 'bytes':
@@ -61,7 +61,7 @@ function integers(arrow: Arrow, { name, unsigned }: FieldType): ArrowColumn {
 }
 
 /** Arrow's validity bitmap: bit i is set if row i is not NULL. */
-class Presence {
+class ValidityBitmap {
   readonly nullBitmap: Uint8Array;
   nullCount: number;
 
@@ -86,7 +86,7 @@ function numbers(
     type,
     data: (values) => {
       const data = new NumberArray(values.length);
-      const presence = new Presence(values.length);
+      const presence = new ValidityBitmap(values.length);
       for (let row = 0; row < values.length; row++) {
         const value = values[row] ?? null;
         const number = value === null ? undefined : numberOf(value);
@@ -107,7 +107,7 @@ function days(arrow: Arrow): ArrowColumn {
   return numbers(arrow, new arrow.DateDay(), Int32Array, (value) => (value as DateTime).epochDay);
 }
 
-function moments(arrow: Arrow): ArrowColumn {
+function timestamps(arrow: Arrow): ArrowColumn {
   return longs(arrow, new arrow.TimestampMicrosecond(), (value) => {
     const { epochDay, micros } = value as DateTime;
     return epochDay === undefined ? undefined : BigInt(epochDay) * MICROS_PER_DAY + BigInt(micros);
@@ -115,14 +115,14 @@ function moments(arrow: Arrow): ArrowColumn {
 }
 
 function decimals(arrow: Arrow, { length: digits, scale }: FieldType): ArrowColumn {
-  const isShort = digits <= MAX_SHORT_DIGITS;
+  const isShort = digits <= MAX_DECIMAL128_DIGITS;
   const type = new arrow.Decimal(scale, digits, isShort ? 128 : 256);
   const words = isShort ? 2 : 4;
   return {
     type,
     data: (values) => {
       const data = new BigInt64Array(values.length * words);
-      const presence = new Presence(values.length);
+      const presence = new ValidityBitmap(values.length);
       for (let row = 0; row < values.length; row++) {
         const value = values[row] ?? null;
         if (value === null) continue;
@@ -143,7 +143,7 @@ function texts(arrow: Arrow, type: DataType, bytesOf: (value: Value) => Uint8Arr
     type,
     data: (values) => {
       const valueOffsets = new Int32Array(values.length + 1);
-      const presence = new Presence(values.length);
+      const presence = new ValidityBitmap(values.length);
       const parts: Uint8Array[] = [];
       let end = 0;
       for (let row = 0; row < values.length; row++) {

@@ -27,14 +27,16 @@ export interface PreparedStatement {
   rows: readonly (readonly BoundParameter[])[];
 }
 
-export interface Kinds {
+export interface HandleKinds {
   result: { readonly session: FlightSession; readonly result: QueryResult };
   statement: PreparedStatement;
   transaction: { readonly session: FlightSession };
   savepoint: { readonly session: FlightSession; readonly name: string };
 }
 
-type Handle = { readonly [Kind in keyof Kinds]: { readonly kind: Kind; readonly value: Kinds[Kind] } }[keyof Kinds];
+type Handle = {
+  readonly [Kind in keyof HandleKinds]: { readonly kind: Kind; readonly value: HandleKinds[Kind] };
+}[keyof HandleKinds];
 
 export class FlightLogin {
   readonly #context: LoginContext;
@@ -120,7 +122,7 @@ export class FlightLogin {
 
   // ---- handles --------------------------------------------------------------------------------------------------------
 
-  keep<Kind extends keyof Kinds>(kind: Kind, value: Kinds[Kind]): Uint8Array {
+  keep<Kind extends keyof HandleKinds>(kind: Kind, value: HandleKinds[Kind]): Uint8Array {
     if (this.#handles.size >= MAX_HANDLES) {
       throw new RpcError(
         'resource-exhausted',
@@ -132,15 +134,15 @@ export class FlightLogin {
     return Buffer.from(id, 'latin1');
   }
 
-  find<Kind extends keyof Kinds>(kind: Kind, handle: Uint8Array): Kinds[Kind] {
+  find<Kind extends keyof HandleKinds>(kind: Kind, handle: Uint8Array): HandleKinds[Kind] {
     const found = this.#handles.get(Buffer.from(handle).toString('latin1'));
     if (found?.kind !== kind) throw new RpcError('not-found', `the ${kind} handle is unknown or has expired`);
-    const value = found.value as Kinds[Kind];
+    const value = found.value as HandleKinds[Kind];
     value.session.usedMs = this.#context.clock.monotonicMs();
     return value;
   }
 
-  take<Kind extends keyof Kinds>(kind: Kind, handle: Uint8Array): Kinds[Kind] {
+  take<Kind extends keyof HandleKinds>(kind: Kind, handle: Uint8Array): HandleKinds[Kind] {
     const value = this.find(kind, handle);
     this.#handles.delete(Buffer.from(handle).toString('latin1'));
     return value;
@@ -208,12 +210,12 @@ export class FlightLogin {
   }
 
   /** Starts a query. Its rows can be fetched once. */
-  async query(sql: string, transaction: Uint8Array | undefined): Promise<Kinds['result']> {
+  async query(sql: string, transaction: Uint8Array | undefined): Promise<HandleKinds['result']> {
     const session = await this.sessionOf(transaction);
     return { session, result: session.query(sql) };
   }
 
-  execute(statement: PreparedStatement): Kinds['result'] {
+  execute(statement: PreparedStatement): HandleKinds['result'] {
     if (statement.rows.length === 0) {
       throw new RpcError('invalid-argument', `the statement has ${statement.parameterCount} parameters without values`);
     }

@@ -17,7 +17,7 @@ import type { Arrow } from './arrow-columns.ts';
 import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
 import { parameterRows, readArrow, startingWith } from './arrow-parameters.ts';
 import { type Command, commandIn, commandOf } from './commands.ts';
-import type { FlightLogin, Kinds } from './flight-login.ts';
+import type { FlightLogin, HandleKinds } from './flight-login.ts';
 import { ingest } from './ingest.ts';
 import { MAX_PARAMETER_ROWS } from './limits.ts';
 import type { Caller, Logins } from './logins.ts';
@@ -74,7 +74,7 @@ export class FlightService {
   }
 
   /** Starts a query. Metadata commands do not come here, because they run when they are fetched. */
-  async #begin(login: FlightLogin, { name, value }: Command): Promise<Kinds['result']> {
+  async #begin(login: FlightLogin, { name, value }: Command): Promise<HandleKinds['result']> {
     if (name === 'CommandStatementQuery') {
       const { query, transactionId } = flightSql.CommandStatementQuery.decode(value);
       return login.query(query, transactionId);
@@ -145,7 +145,7 @@ export class FlightService {
     }
   }
 
-  async *#messagesOf(login: FlightLogin, { session, result }: Kinds['result']): AsyncGenerator<ArrowMessage> {
+  async *#messagesOf(login: FlightLogin, { session, result }: HandleKinds['result']): AsyncGenerator<ArrowMessage> {
     const { arrow } = this.#context;
     const writer = new BatchWriter(arrow, await result.described());
     yield openingMessage(arrow, writer.schema);
@@ -201,7 +201,7 @@ export class FlightService {
     }
   }
 
-  async #bind(statement: Kinds['statement'], messages: AsyncIterable<flight.FlightData>): Promise<void> {
+  async #bind(statement: HandleKinds['statement'], messages: AsyncIterable<flight.FlightData>): Promise<void> {
     const { arrow } = this.#context;
     const { parameterCount } = statement;
     const sent = await readArrow(arrow, messages);
@@ -210,7 +210,7 @@ export class FlightService {
     if (count !== parameterCount) {
       throw new RpcError('invalid-argument', `the statement has ${parameterCount} parameters, ${count} were sent`);
     }
-    const rows: Kinds['statement']['rows'][number][] = [];
+    const rows: HandleKinds['statement']['rows'][number][] = [];
     for await (const batch of sent.batches) {
       if (rows.length + batch.numRows > MAX_PARAMETER_ROWS) {
         throw new RpcError(

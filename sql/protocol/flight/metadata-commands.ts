@@ -13,11 +13,11 @@ import type { FlightLogin } from './flight-login.ts';
 import type { FlightSession } from './flight-session.ts';
 import { sqlInfoMessage, sqlInfoSchema } from './sql-info.ts';
 
-const FACTS = 'CommandGetSqlInfo';
+const SQL_INFO_COMMAND = 'CommandGetSqlInfo';
 
 /** Returns the result schema, or undefined if the command is not a metadata command. */
 export function metadataSchema(arrow: Arrow, { name, value }: Command): Schema | undefined {
-  if (name === FACTS) return sqlInfoSchema(arrow);
+  if (name === SQL_INFO_COMMAND) return sqlInfoSchema(arrow);
   const query = catalogQueries[name]?.(value);
   return query && schemaOf(arrow, query.columns);
 }
@@ -28,7 +28,7 @@ export async function* metadataMessages(
   { name, value }: Command,
   version: string,
 ): AsyncGenerator<ArrowMessage> {
-  if (name === FACTS) {
+  if (name === SQL_INFO_COMMAND) {
     yield openingMessage(arrow, sqlInfoSchema(arrow));
     yield sqlInfoMessage(arrow, version, flightSql.CommandGetSqlInfo.decode(value).info);
     return;

@@ -11,14 +11,14 @@ import type { ResultWriter } from '../mysql/session-port.ts';
 import { MAX_WAITING_BATCHES } from './limits.ts';
 
 export class QueryResult implements ResultWriter {
-  readonly #hold: (types: readonly FieldType[]) => SpillableRowBuffer;
+  readonly #createBuffer: (types: readonly FieldType[]) => SpillableRowBuffer;
   #columns: readonly ResultColumn[] | undefined;
   /** A procedure may return several result sets. Only the first is kept. */
-  #isLater = false;
+  #isExtraResultSet = false;
   #affectedRows = 0;
   #batches: Batch[] = [];
-  #held: SpillableRowBuffer | undefined;
-  #heldReader: Operator | undefined;
+  #spillBuffer: SpillableRowBuffer | undefined;
+  #spillReader: Operator | undefined;
   #isWanted = false;
   #isAbandoned = false;
   #end: { readonly error: unknown } | undefined;
@@ -26,7 +26,7 @@ export class QueryResult implements ResultWriter {
   readonly #readers: (() => void)[] = [];
 
   constructor(hold: (types: readonly FieldType[]) => SpillableRowBuffer) {
-    this.#hold = hold;
+    this.#createBuffer = hold;
   }
 
   // ---- the session's side ---------------------------------------------------------------------------------------------
@@ -36,16 +36,16 @@ export class QueryResult implements ResultWriter {
   }
 
   columns(columns: readonly ResultColumn[]): void {
-    this.#isLater = this.#columns !== undefined;
+    this.#isExtraResultSet = this.#columns !== undefined;
     this.#columns ??= columns;
     this.#wakeReaders();
   }
 
   rows(batch: Batch): ValueOrPromise<void> {
-    if (this.#isLater || this.#isAbandoned) return;
+    if (this.#isExtraResultSet || this.#isAbandoned) return;
     if (this.#isWanted) {
-      this.#held ??= this.#hold((this.#columns ?? []).map(({ type }) => type));
-      return this.#held.append(batch);
+      this.#spillBuffer ??= this.#createBuffer((this.#columns ?? []).map(({ type }) => type));
+      return this.#spillBuffer.append(batch);
     }
     this.#batches.push(batch);
     this.#wakeReaders();
@@ -60,7 +60,7 @@ export class QueryResult implements ResultWriter {
   /** Marks the statement as finished. */
   settle(error?: unknown): void {
     this.#end = { error };
-    if (this.#isAbandoned) void this.#held?.close();
+    if (this.#isAbandoned) void this.#spillBuffer?.close();
     this.#wakeReaders();
   }
 
@@ -123,19 +123,19 @@ export class QueryResult implements ResultWriter {
       }
       if (this.#end !== undefined) {
         if (this.#end.error !== undefined) throw this.#end.error;
-        return this.#nextHeld();
+        return this.#nextSpilledBatch();
       }
       await this.#untilChanged();
     }
   }
 
-  async #nextHeld(): Promise<Batch | null> {
-    if (this.#held === undefined) return null;
-    if (this.#heldReader === undefined) {
-      this.#heldReader = this.#held.reader();
-      await this.#heldReader.open();
+  async #nextSpilledBatch(): Promise<Batch | null> {
+    if (this.#spillBuffer === undefined) return null;
+    if (this.#spillReader === undefined) {
+      this.#spillReader = this.#spillBuffer.reader();
+      await this.#spillReader.open();
     }
-    return this.#heldReader.next();
+    return this.#spillReader.next();
   }
 
   /** Discards the result. */
@@ -144,7 +144,7 @@ export class QueryResult implements ResultWriter {
     this.#batches = [];
     this.#resumeQuery();
     if (!this.isSettled) return;
-    await this.#heldReader?.close();
-    await this.#held?.close();
+    await this.#spillReader?.close();
+    await this.#spillBuffer?.close();
   }
 }

@@ -5,7 +5,7 @@ import type { Arrow } from './arrow-columns.ts';
 import { type ArrowMessage, batchMessage } from './arrow-messages.ts';
 import { SESSION_IDLE_MS } from './limits.ts';
 
-type Fact = string | boolean | number;
+type SqlInfoValue = string | boolean | number;
 
 /** The type ids of the union's members. */
 const [TEXT, BOOL, LONG, BITS] = [0, 1, 2, 3];
@@ -14,8 +14,8 @@ const CASE_INSENSITIVE = 1;
 const NULLS_AT_START = 2;
 
 /** By the numbers of `SqlInfo` in the protocol. */
-function factsOf(version: string): ReadonlyMap<number, Fact> {
-  return new Map<number, Fact>([
+function sqlInfoValues(version: string): ReadonlyMap<number, SqlInfoValue> {
+  return new Map<number, SqlInfoValue>([
     [0, 'Shoal'],
     [1, version],
     [2, '21'],
@@ -70,7 +70,7 @@ export function sqlInfoSchema(arrow: Arrow): Schema {
   ]);
 }
 
-function placeOf(fact: Fact): number {
+function unionChildIndex(fact: SqlInfoValue): number {
   if (typeof fact === 'string') return TEXT;
   if (typeof fact === 'boolean') return BOOL;
   return Number.isInteger(fact) ? BITS : LONG;
@@ -78,12 +78,12 @@ function placeOf(fact: Fact): number {
 
 /** `wanted` lists the `SqlInfo` numbers to return. Empty means all. */
 export function sqlInfoMessage(arrow: Arrow, version: string, wanted: readonly number[]): ArrowMessage {
-  const facts = [...factsOf(version)].filter(([name]) => wanted.length === 0 || wanted.includes(name));
-  const values: Fact[][] = Array.from({ length: 6 }, () => []);
+  const facts = [...sqlInfoValues(version)].filter(([name]) => wanted.length === 0 || wanted.includes(name));
+  const values: SqlInfoValue[][] = Array.from({ length: 6 }, () => []);
   const typeIds = new Int8Array(facts.length);
   const valueOffsets = new Int32Array(facts.length);
   for (const [row, [, fact]] of facts.entries()) {
-    const place = placeOf(fact);
+    const place = unionChildIndex(fact);
     typeIds[row] = place;
     valueOffsets[row] = values[place]!.length;
     values[place]!.push(fact);

@@ -72,11 +72,11 @@ export class CommandDispatcher {
       case Command.PING:
         return this.#writer.ok(EMPTY_OK, false);
       default:
-        return this.#runRare(payload, session);
+        return this.#runUncommonCommand(payload, session);
     }
   }
 
-  #runRare(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
+  #runUncommonCommand(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
     switch (payload[0]) {
       case Command.INIT_DB:
         return this.#thenOk(session.useDatabase(textOf(payload.subarray(1), session.clientCharset())));
@@ -98,7 +98,7 @@ export class CommandDispatcher {
         return this.#writer.eof(0, 0);
       case Command.BINLOG_DUMP:
       case Command.BINLOG_DUMP_GTID:
-        return this.#dumpLog(payload, session);
+        return this.#dumpBinlog(payload, session);
       case Command.REGISTER_REPLICA:
         return this.#thenOk(session.registerReplica(readRegistration(payload)));
       default:
@@ -117,7 +117,7 @@ export class CommandDispatcher {
     this.#writer.endWith(0, 0);
   }
 
-  async #dumpLog(payload: Buffer, session: SqlSession): Promise<void> {
+  async #dumpBinlog(payload: Buffer, session: SqlSession): Promise<void> {
     await session.dumpLog(this.#readDumpCommand(payload), () => this.#connection.streamEvents());
     this.#writer.eof(0, 0);
   }

@@ -89,7 +89,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   readonly #drainWaiters: (() => void)[] = [];
   #closeAfterResponse = false;
   /** The server is shutting down, so the connection closes as soon as it has no open transaction. */
-  #isLeaving = false;
+  #isShuttingDown = false;
   /** Set while the client reads the binlog. Its input is then ignored. */
   #stream: EventStream | undefined;
   /** The monotonic time of the last packet received or response sent. */
@@ -307,7 +307,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       this.#runCommand(result.payload);
     }
     if (!this.#busy) this.#flushNow();
-    if (this.#isLeaving) this.#leaveWhenFree();
+    if (this.#isShuttingDown) this.#closeWhenIdle();
     // Resume reading if a waiter or the next command needs more input.
     if (this.#paused && (!this.#busy || this.#waiter !== undefined)) {
       this.#paused = false;
@@ -355,7 +355,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     try {
       done = this.#dispatcher.run(payload, session);
     } catch (error) {
-      this.#answerError(error);
+      this.#sendError(error);
     }
     if (done === undefined) {
       this.#queryDone();
@@ -364,7 +364,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       return;
     }
     done
-      .catch((error: unknown) => this.#answerError(error))
+      .catch((error: unknown) => this.#sendError(error))
       .then(() => this.#commandDone())
       .catch((error: unknown) => this.#commandFailed(error));
   }
@@ -397,7 +397,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#fail(error);
   }
 
-  #answerError(error: unknown): void {
+  #sendError(error: unknown): void {
     if (this.#phase === 'closed') return;
     const answer = this.#asSqlError(error);
     this.#host.figures.failed(answer.errno);
@@ -434,16 +434,16 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   flush(): ValueOrPromise<void> {
     this.#flushNow();
     const transport = this.#transport as Transport;
-    this.#checkOutputIsWanted();
+    this.#throwIfDisconnected();
     if (transport.closed || transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
     this.#drainSinceMs = this.#host.clock.monotonicMs();
     return new Promise<void>((resolve) => this.#drainWaiters.push(resolve)).then(() => {
       this.#drainSinceMs = 0;
-      this.#checkOutputIsWanted();
+      this.#throwIfDisconnected();
     });
   }
 
-  #checkOutputIsWanted(): void {
+  #throwIfDisconnected(): void {
     if (this.#transport?.closed === true && this.#session?.outlivesClient !== true) throw sqlErrors.netErrorOnWrite();
   }
 
@@ -519,13 +519,13 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   /** Starts a graceful close. The client may finish its transaction, and then gets a shutdown error. */
   leave(): void {
-    this.#isLeaving = true;
+    this.#isShuttingDown = true;
     if (this.#stream !== undefined) this.destroy();
-    else this.#leaveWhenFree();
+    else this.#closeWhenIdle();
   }
 
   /** Closes if the connection is idle. A command that has partly arrived counts as started. */
-  #leaveWhenFree(): void {
+  #closeWhenIdle(): void {
     if (this.#busy || this.#phase !== 'command' || this.#splitter.bufferedBytes > 0) return;
     if ((this.statusFlags() & Status.IN_TRANS) !== 0) return;
     this.out.sequence = 0;
@@ -569,7 +569,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       return;
     }
     if (at !== undefined) this.out.sequence = (at.sequence + 1) & 0xff;
-    this.#answerError(error);
+    this.#sendError(error);
     this.#finish();
   }
 

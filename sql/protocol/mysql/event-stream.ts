@@ -12,12 +12,12 @@ export class EventStream implements DumpClient {
   readonly #output: Pick<ResponseOutput, 'out' | 'flush'>;
   readonly #timers: Pick<Timers, 'nextTurn'>;
   #wake: (() => void) | undefined;
-  #isGone = false;
+  #isDisconnected = false;
   #isFlushDue = false;
   /** The last write was full, so the next one starts with a large buffer. */
   #isBusy = false;
   /** Resolves when the client has drained the output. */
-  #behind: Promise<void> | undefined;
+  #backpressure: Promise<void> | undefined;
 
   constructor(output: Pick<ResponseOutput, 'out' | 'flush'>, timers: Pick<Timers, 'nextTurn'>) {
     this.#output = output;
@@ -25,16 +25,16 @@ export class EventStream implements DumpClient {
   }
 
   get isGone(): boolean {
-    return this.#isGone;
+    return this.#isDisconnected;
   }
 
   onGone(wake: () => void): void {
-    if (this.#isGone) wake();
+    if (this.#isDisconnected) wake();
     else this.#wake = wake;
   }
 
   send(event: Uint8Array): Promise<void> | undefined {
-    if (this.#isGone) return undefined;
+    if (this.#isDisconnected) return undefined;
     const { out } = this.#output;
     if (this.#isBusy && out.position === 0) out.ensureStream();
     out.begin();
@@ -50,19 +50,19 @@ export class EventStream implements DumpClient {
         this.#flush();
       });
     }
-    return this.#behind;
+    return this.#backpressure;
   }
 
   /** A write error only ends the stream. The sender detects that through `isGone`. */
   #flush(): void {
-    if (this.#isGone) return;
+    if (this.#isDisconnected) return;
     try {
       const done = this.#output.flush();
       if (!isPromise(done)) return;
       const behind = done.catch(recoverWith(() => this.end())).then(() => {
-        if (this.#behind === behind) this.#behind = undefined;
+        if (this.#backpressure === behind) this.#backpressure = undefined;
       });
-      this.#behind = behind;
+      this.#backpressure = behind;
     } catch (error) {
       reportIfBug(error);
       this.end();
@@ -71,8 +71,8 @@ export class EventStream implements DumpClient {
 
   /** Called when the client has disconnected. */
   end(): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
+    if (this.#isDisconnected) return;
+    this.#isDisconnected = true;
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();

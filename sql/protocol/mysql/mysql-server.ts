@@ -43,8 +43,8 @@ export class MySqlServer {
   #closing = false;
   #closed: Promise<unknown> | undefined;
   /** The connections that a draining server is waiting for. */
-  readonly #leaving = new Set<Connection>();
-  #allLeft: () => void = () => undefined;
+  readonly #closingConnections = new Set<Connection>();
+  #onAllClosed: () => void = () => undefined;
   readonly #startedMs: number;
 
   constructor(env: Env, sessions: SessionFactory, options: MySqlServerOptions) {
@@ -71,10 +71,10 @@ export class MySqlServer {
       figures: this.figures,
       statistics: () => this.#statistics(),
       internalError: (error, id) => options.onInternalError?.(error, id),
-      finished: (connection) => this.#left(connection),
+      finished: (connection) => this.#onConnectionClosed(connection),
       closed: (connection) => {
         this.#connections.delete(connection);
-        this.#left(connection);
+        this.#onConnectionClosed(connection);
       },
     };
   }
@@ -148,16 +148,16 @@ export class MySqlServer {
    */
   async drain(limitMs: number): Promise<void> {
     void this.#stopListening();
-    for (const connection of this.#connections) this.#leaving.add(connection);
+    for (const connection of this.#connections) this.#closingConnections.add(connection);
     const isEmpty = new Promise<void>((resolve) => {
-      this.#allLeft = resolve;
+      this.#onAllClosed = resolve;
     });
-    for (const connection of this.#leaving) connection.leave();
-    if (this.#leaving.size > 0) await within(this.#env.timers, limitMs, isEmpty);
+    for (const connection of this.#closingConnections) connection.leave();
+    if (this.#closingConnections.size > 0) await within(this.#env.timers, limitMs, isEmpty);
   }
 
-  #left(connection: Connection): void {
-    if (this.#leaving.delete(connection) && this.#leaving.size === 0) this.#allLeft();
+  #onConnectionClosed(connection: Connection): void {
+    if (this.#closingConnections.delete(connection) && this.#closingConnections.size === 0) this.#onAllClosed();
   }
 
   /** Stops accepting and cuts all connections. */

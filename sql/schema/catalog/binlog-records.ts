@@ -6,7 +6,12 @@
 
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
-import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../../statement/binlog-metadata.ts';
+import type {
+  ChangeMetadata,
+  SessionMetadata,
+  StatementMetadata,
+  TransactionMetadata,
+} from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { TransactionWriter } from './metadata-transaction.ts';
 import { beginStep, finishStep } from './replica-progress.ts';
@@ -152,7 +157,7 @@ export type BinlogNote =
    * again.
    */
   | { readonly kind: 'image'; readonly key: Key; readonly value: Uint8Array | undefined }
-  | StatementNote
+  | StatementMetadata
   | TextNote
   | SessionNote
   | XaNote
@@ -160,7 +165,7 @@ export type BinlogNote =
   | RowsNote
   | CascadeNote
   | ZoneNote
-  | TransactionNote;
+  | TransactionMetadata;
 
 /** Foreign key actions made the changes from this record's order up to and including `lastOrder`. */
 export interface CascadeNote {
@@ -179,7 +184,7 @@ export interface ZoneNote {
  */
 export interface SessionNote {
   readonly kind: 'begin';
-  readonly settings: NotedSession['settings'];
+  readonly settings: SessionMetadata['settings'];
 }
 
 /** Marks an XA transaction. */
@@ -196,7 +201,7 @@ export interface XaNote {
    */
   readonly isRolledBack?: boolean | undefined;
   /** The session's settings when the transaction ended. */
-  readonly settings: NotedSession['settings'];
+  readonly settings: SessionMetadata['settings'];
   /** The GTID_NEXT of the commit or rollback, if it differs from that of the prepare. */
   readonly endedAs?: string | undefined;
   /** Absent if the transaction was prepared by a version that wrote no `CascadeNote`s. */
@@ -256,7 +261,7 @@ export function writeBinlogNote(transaction: Transaction, order: StatementOrder,
  * For a replicated statement, the function also moves the channel's position.
  */
 export function statementLogger(
-  notes: ChangeNotes | undefined,
+  notes: ChangeMetadata | undefined,
   text: TextNote,
   step?: ReplicatedStep,
 ): TransactionWriter | undefined {

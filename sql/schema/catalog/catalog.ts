@@ -66,7 +66,7 @@ import { isHeldByXa } from './xa-records.ts';
 
 const CHANGE_BYTES = 64 << 20;
 /** The number of old schema versions that are cached for historical reads. */
-const MAX_PAST = 16;
+const MAX_CACHED_SNAPSHOTS = 16;
 const MAX_WAIT_MS = 25;
 const XA_POLL_MS = 100;
 /** The job id used when a table is being changed without a DDL job that could be waited for. */
@@ -90,7 +90,7 @@ interface EditedDatabase {
 }
 
 /** Marks new FULLTEXT indexes as having no entries. Those that `before` already has are unchanged. */
-function withoutWords(table: TableInfo, before: TableInfo | undefined): TableInfo {
+function withoutFulltextEntries(table: TableInfo, before: TableInfo | undefined): TableInfo {
   const isOld = ({ id }: IndexInfo): boolean => before?.indexes.some((old) => old.id === id && old.hasWords) === true;
   if (table.indexes.every((index) => index.hasWords !== true || isOld(index))) return table;
   return {
@@ -116,7 +116,7 @@ export class SchemaEdit {
   readonly #jobId: number | undefined;
 
   /** False if some gateway is too old to maintain FULLTEXT index entries. New FULLTEXT indexes then have none. */
-  readonly #keepsWords: boolean;
+  readonly #storesFulltextEntries: boolean;
 
   constructor(
     snapshot: CatalogSnapshot,
@@ -126,7 +126,7 @@ export class SchemaEdit {
   ) {
     this.snapshot = snapshot;
     this.#jobId = jobId;
-    this.#keepsWords = keepsWords;
+    this.#storesFulltextEntries = keepsWords;
     this.transaction = transaction;
     this.#nextId = nextId;
     this.#databases = new Map(snapshot.databases);
@@ -211,7 +211,7 @@ export class SchemaEdit {
   }
 
   putTable(database: DatabaseInfo, table: TableInfo): void {
-    const info = this.#keepsWords ? table : withoutWords(table, this.snapshot.tableById(table.id));
+    const info = this.#storesFulltextEntries ? table : withoutFulltextEntries(table, this.snapshot.tableById(table.id));
     this.#touchTable(info);
     const replaced = this.#entry(database.name).tables.get(info.name);
     if (replaced !== undefined) this.#touchTable(replaced);
@@ -313,7 +313,7 @@ export class Catalog {
   readonly #virtualSchemas = new Map<string, VirtualSchema>();
   #snapshot: CatalogSnapshot;
   /** Old snapshots by schema version. */
-  readonly #past = new LruCache<number, CatalogSnapshot>(MAX_PAST);
+  readonly #pastSnapshots = new LruCache<number, CatalogSnapshot>(MAX_CACHED_SNAPSHOTS);
   /** The storage without lease checks, used to load the schema that the lease covers. */
   readonly #storage: Storage;
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -321,7 +321,7 @@ export class Catalog {
   readonly clock: Clock;
   readonly #timers: Timers;
   /** Serializes DDL per table. */
-  readonly #definitions: MetadataLocks;
+  readonly #ddlLocks: MetadataLocks;
   /** Orphaned DDL jobs that this server is about to resume, by id. */
   readonly resumed = new Map<number, DdlJob>();
   /** Jobs that failed on this server and could not be rolled back. */
@@ -343,7 +343,7 @@ export class Catalog {
     this.clock = options.clock;
     this.#timers = options.timers;
     this.leases = new JobLeases(sync?.gatewayId ?? `server-${options.clock.nowMs()}`, { isShared: sync !== undefined });
-    this.#definitions = new MetadataLocks({ ...options, version: () => 0 });
+    this.#ddlLocks = new MetadataLocks({ ...options, version: () => 0 });
     this.#keepsHistory = options.keepsHistory ?? true;
     this.#storage = storage;
     this.history = new SchemaHistory(storage, options.timers);
@@ -410,13 +410,13 @@ export class Catalog {
     const reader = this.storage.snapshot(ts);
     const version = Number(parseCounter(await reader.get(schemaVersionKey)));
     if (version === this.#snapshot.version) return this.#snapshot;
-    const known = this.#past.get(version);
+    const known = this.#pastSnapshots.get(version);
     if (known !== undefined) return known;
     const newest = this.#snapshot;
     const history = version > newest.version ? reader : this.#storage.snapshot(await this.#storage.currentTs());
     const databases = await readDatabasesFrom(newest, version, { reader, history });
     const past = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
-    this.#past.set(version, past);
+    this.#pastSnapshots.set(version, past);
     return past;
   }
 
@@ -427,7 +427,7 @@ export class Catalog {
 
   /** Runs `change` while no other DDL on this server can touch the tables. Writes continue. */
   withDefinitions<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
-    return this.#definitions.withExclusive(tableIds, wait, change);
+    return this.#ddlLocks.withExclusive(tableIds, wait, change);
   }
 
   /**

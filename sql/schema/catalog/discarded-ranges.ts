@@ -47,7 +47,7 @@ export function recordDiscarded(transaction: Transaction, id: number, range: Key
  * Destroys ranges that a failed statement has written and that nothing reads. On TiKV, that is not safe while requests for
  * them may be under way (see `Storage.destroyRange`). It then returns false, and the caller must discard the ranges.
  */
-export async function destroyAtOnce(storage: Storage, ranges: readonly KeyRange[]): Promise<boolean> {
+export async function destroyImmediately(storage: Storage, ranges: readonly KeyRange[]): Promise<boolean> {
   if (!capabilitiesOf(storage).destroysBusyRanges) return false;
   for (const range of ranges) await storage.destroyRange(range);
   return true;

@@ -10,7 +10,7 @@
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { type ExclusiveClaim, type HeldTable, isLockTimeout, type MetadataLocks } from './metadata-locks.ts';
+import { type ExclusiveLockRequest, type HeldTable, isLockTimeout, type MetadataLocks } from './metadata-locks.ts';
 import type { LockRecord } from './schema-records.ts';
 import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
@@ -50,7 +50,7 @@ export interface SharedLocks {
 }
 
 /** Acquires, or queues for, every part of a lock on this server. */
-export function claimAll({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveClaim {
+export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveLockRequest {
   const { name, server, read = [], write = [] } = lock;
   const claims = [
     ...read.map((tableId) => metadataLocks.claimLock(tableId, 'read', name)),
@@ -78,14 +78,14 @@ export interface LockKeeperOptions extends LocalLocks {
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
   /** The held locks, each with the callback for its loss. */
-  readonly #kept = new Map<SessionLock, () => void>();
+  readonly #heldLocks = new Map<SessionLock, () => void>();
   #count = 0;
 
   constructor(options: LockKeeperOptions) {
     this.#options = options;
     options.others?.onLost(() => {
-      const hadLocks = this.#kept.size > 0;
-      for (const lost of this.#kept.values()) lost();
+      const hadLocks = this.#heldLocks.size > 0;
+      for (const lost of this.#heldLocks.values()) lost();
       return hadLocks;
     });
   }
@@ -97,7 +97,7 @@ export class LockKeeper {
     for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
       const untilMs = request.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
       try {
-        return await this.#takeBy(untilMs, request, wait, lost);
+        return await this.#acquireBefore(untilMs, request, wait, lost);
       } catch (error) {
         if (!isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
@@ -105,19 +105,24 @@ export class LockKeeper {
     }
   }
 
-  async #takeBy(untilMs: number, request: LockRequest, wait: LockWaitOptions, lost: () => void): Promise<SessionLock> {
+  async #acquireBefore(
+    untilMs: number,
+    request: LockRequest,
+    wait: LockWaitOptions,
+    lost: () => void,
+  ): Promise<SessionLock> {
     const { others } = this.#options;
     const name = `${others?.gatewayId ?? ''}:${++this.#count}`;
     const lock: LockRecord = { name, ...request };
-    const claim = claimAll(this.#options, lock);
+    const claim = requestLocalLocks(this.#options, lock);
     const release = async (): Promise<void> => {
-      this.#kept.delete(kept);
+      this.#heldLocks.delete(kept);
       claim.release();
       await others?.withdraw(name);
     };
     const tables = new Set([...(request.read ?? []), ...(request.write ?? [])]);
     const kept: SessionLock = { name, tables, outdatedGateways: (await others?.outdatedGateways()) ?? [], release };
-    this.#kept.set(kept, lost);
+    this.#heldLocks.set(kept, lost);
     try {
       await others?.announce(lock);
       await this.#untilGranted(claim, untilMs, wait);
@@ -139,7 +144,7 @@ export class LockKeeper {
     });
   }
 
-  async #untilGranted(claim: ExclusiveClaim, untilMs: number, wait: LockWaitOptions): Promise<void> {
+  async #untilGranted(claim: ExclusiveLockRequest, untilMs: number, wait: LockWaitOptions): Promise<void> {
     const { clock, timers } = this.#options;
     for (let pollMs = FIRST_POLL_MS; !claim.isGranted; pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
       wait.checkInterrupted();

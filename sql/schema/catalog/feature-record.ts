@@ -24,7 +24,7 @@ import { type GatewayRecord, readSchemaRecords } from './schema-records.ts';
 
 export const featureRecordKey: Key = keyOf('mshoal:gateway-features');
 export const serverIdCounterKey: Key = keyOf('mshoal:gateway-server-id');
-const REFUSAL = '"this cluster was upgraded and needs Shoal 0.9.0 or later"';
+const UPGRADE_REQUIRED_TEXT = '"this cluster was upgraded and needs Shoal 0.9.0 or later"';
 
 export interface FeatureRecord {
   /** The baseline stands for a missing record. */
@@ -48,7 +48,7 @@ export async function readFeatureRecord(reader: Reader): Promise<FeatureRecord> 
 export function putFeatureRecord(transaction: Transaction, record: FeatureRecord): void {
   if (record.version > BASELINE_FEATURE_VERSION) {
     transaction.put(featureRecordKey, encodeRecord(record));
-    transaction.put(serverIdCounterKey, Buffer.from(REFUSAL));
+    transaction.put(serverIdCounterKey, Buffer.from(UPGRADE_REQUIRED_TEXT));
   } else transaction.put(serverIdCounterKey, encodeCounter(BigInt(record.lastServerId)));
 }
 

@@ -16,7 +16,7 @@ import {
   PeriodicTask,
   type ProcessVersion,
 } from '../../../base/index.ts';
-import { askFeatures, type FeatureAnswer, type PdAdmin, PdError } from '../../../pd/index.ts';
+import { type FeatureResponse, fetchFeatures, type PdAdmin, PdError } from '../../../pd/index.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import {
   gatewayVersions,
@@ -40,7 +40,7 @@ export interface FeatureUpgradeOptions {
 }
 
 /** A PD member that is down counts as supporting the active version, because it cannot return without it. */
-function storageVersions(answer: FeatureAnswer | undefined): readonly ProcessVersion[] {
+function storageVersions(answer: FeatureResponse | undefined): readonly ProcessVersion[] {
   return answer?.processes.map((one) => ({ ...one, version: Math.max(one.version, answer.activeVersion) })) ?? [];
 }
 
@@ -86,7 +86,7 @@ export class FeatureUpgrade {
     const { storage, pd, binlogVersions } = this.#options;
     const { version, gateways } = await readActiveVersion(storage);
     if (version >= NEWEST_FEATURE_VERSION) return version;
-    const below = pd && (await askFeatures(pd));
+    const below = pd && (await fetchFeatures(pd));
     refuseNewerCluster(below?.activeVersion);
     const processes = [...gatewayVersions(gateways), ...storageVersions(below), ...((await binlogVersions?.()) ?? [])];
     const holders = gateways.filter(({ holdsUpgrade }) => holdsUpgrade === true);

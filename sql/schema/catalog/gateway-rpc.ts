@@ -13,12 +13,12 @@ import { inTransaction } from './metadata-transaction.ts';
 import { firstPage } from './range-scans.ts';
 
 /** Inside the key range that every gateway polls. */
-export const QUESTION_PREFIX = 'mshoal:gateway:q:';
-const ANSWER_PREFIX = 'mshoal:gateway-answer:';
+export const REQUEST_PREFIX = 'mshoal:gateway:q:';
+const RESPONSE_PREFIX = 'mshoal:gateway-answer:';
 const POLL_MS = 25;
 const PAGE = 256;
 
-export interface Question {
+export interface RpcRequest {
   /** Unique among all gateways: `from` and a number. */
   readonly id: string;
   readonly from: string;
@@ -27,24 +27,24 @@ export interface Question {
   readonly body: unknown;
 }
 
-function questionKey(id: string): Key {
-  return keyOf(`${QUESTION_PREFIX}${id}`);
+function requestKey(id: string): Key {
+  return keyOf(`${REQUEST_PREFIX}${id}`);
 }
 
-function answerKey(id: string): Key {
-  return keyOf(`${ANSWER_PREFIX}${id}`);
+function responseKey(id: string): Key {
+  return keyOf(`${RESPONSE_PREFIX}${id}`);
 }
 
 /** Deletes the requests from and to a removed gateway, and the responses addressed to it. */
 export async function deleteGatewayRpcs(
   transaction: Transaction,
   gatewayId: string,
-  questions: readonly Question[],
+  questions: readonly RpcRequest[],
 ): Promise<void> {
   for (const { id, from, to } of questions) {
-    if (from === gatewayId || to === gatewayId) transaction.delete(questionKey(id));
+    if (from === gatewayId || to === gatewayId) transaction.delete(requestKey(id));
   }
-  const answers: KeyRange = prefixRange(answerKey(`${gatewayId}:`));
+  const answers: KeyRange = prefixRange(responseKey(`${gatewayId}:`));
   const scanner = transaction.scan(answers, {});
   for (const { key } of await firstPage(scanner, PAGE)) transaction.delete(key);
 }
@@ -53,10 +53,10 @@ export class GatewayRpc {
   readonly #env: Env;
   readonly #storage: Storage;
   readonly #gatewayId: string;
-  readonly #answering = new Set<string>();
-  #answer: ((body: unknown) => unknown) | undefined;
+  readonly #requestsInProgress = new Set<string>();
+  #defaultHandler: ((body: unknown) => unknown) | undefined;
   readonly #handlers = new Map<unknown, (body: unknown) => unknown>();
-  #questions = 0;
+  #requestCount = 0;
 
   constructor(env: Env, storage: Storage, gatewayId: string) {
     this.#env = env;
@@ -66,7 +66,7 @@ export class GatewayRpc {
 
   /** Sets the handler for requests from other gateways. It must return plain JSON. */
   serve(answer: (body: unknown) => unknown): void {
-    this.#answer = answer;
+    this.#defaultHandler = answer;
   }
 
   /** Sets a handler that takes precedence for the requests whose `kind` field has this value. */
@@ -77,44 +77,44 @@ export class GatewayRpc {
   /** Sends a request and returns the response, or undefined on timeout. */
   async ask(to: string, body: unknown, timeoutMs: number): Promise<unknown> {
     const { clock } = this.#env;
-    const id = `${this.#gatewayId}:${++this.#questions}`;
-    const question: Question = { id, from: this.#gatewayId, to, body };
+    const id = `${this.#gatewayId}:${++this.#requestCount}`;
+    const question: RpcRequest = { id, from: this.#gatewayId, to, body };
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     await inTransaction(this.#storage, (transaction) => {
-      transaction.put(questionKey(id), Buffer.from(JSON.stringify(question)));
+      transaction.put(requestKey(id), Buffer.from(JSON.stringify(question)));
     });
     this.#storage.notices?.publish('schema');
     let answer: Uint8Array | undefined;
     while (answer === undefined && clock.monotonicMs() < deadlineMs) {
       await pause(this.#env.timers, POLL_MS);
-      answer = await this.#storage.getLatest(answerKey(id));
+      answer = await this.#storage.getLatest(responseKey(id));
     }
     await inTransaction(this.#storage, (transaction) => {
-      transaction.delete(questionKey(id));
-      transaction.delete(answerKey(id));
+      transaction.delete(requestKey(id));
+      transaction.delete(responseKey(id));
     });
     return answer === undefined ? undefined : (JSON.parse(Buffer.from(answer).toString()) as unknown);
   }
 
   /** Handles the requests found by a poll. Each is handled once, in the background. */
-  receive(questions: readonly Question[]): void {
+  receive(questions: readonly RpcRequest[]): void {
     for (const question of questions) {
-      if (question.to !== this.#gatewayId || this.#answering.has(question.id)) continue;
-      this.#answering.add(question.id);
+      if (question.to !== this.#gatewayId || this.#requestsInProgress.has(question.id)) continue;
+      this.#requestsInProgress.add(question.id);
       // After a failure, the caller times out or the next poll finds the request again.
       void this.#reply(question)
         .catch(reportIfBug)
-        .finally(() => this.#answering.delete(question.id));
+        .finally(() => this.#requestsInProgress.delete(question.id));
     }
   }
 
-  async #reply({ id, body }: Question): Promise<void> {
-    const handler = this.#handlers.get((body as { readonly kind?: string }).kind) ?? this.#answer;
+  async #reply({ id, body }: RpcRequest): Promise<void> {
+    const handler = this.#handlers.get((body as { readonly kind?: string }).kind) ?? this.#defaultHandler;
     const answer = Buffer.from(JSON.stringify((await handler?.(body)) ?? null));
     await inTransaction(this.#storage, async (transaction) => {
-      if ((await transaction.get(questionKey(id))) === undefined) return;
-      transaction.delete(questionKey(id));
-      transaction.put(answerKey(id), answer);
+      if ((await transaction.get(requestKey(id))) === undefined) return;
+      transaction.delete(requestKey(id));
+      transaction.put(responseKey(id), answer);
     });
   }
 }

@@ -8,7 +8,7 @@
 import { type Key, keyOf, prefixRange, reportIfBug, type TableId } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { destroyAtOnce, recordDiscarded } from './discarded-ranges.ts';
+import { destroyImmediately, recordDiscarded } from './discarded-ranges.ts';
 import type { IdAllocator } from './id-allocator.ts';
 import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
 import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
@@ -23,7 +23,7 @@ type TableKey = Pick<TableInfo, 'id' | 'databaseId'>;
 
 interface HiddenRecord extends TableKey, JobLease {}
 
-interface Home {
+interface CatalogServices {
   readonly storage: Storage;
   readonly leases: JobLeases;
   readonly ids: Pick<IdAllocator, 'forget'>;
@@ -34,11 +34,11 @@ function recordKey(id: TableId): Key {
 }
 
 export class HiddenTables {
-  readonly #home: Home;
+  readonly #home: CatalogServices;
   /** The tables that statements of this server are filling. */
   readonly #filling = new Set<TableId>();
 
-  constructor(home: Home) {
+  constructor(home: CatalogServices) {
     this.#home = home;
   }
 
@@ -102,7 +102,7 @@ export class HiddenTables {
     const { storage, ids } = this.#home;
     const counters = [rowIdKey(databaseId, id), autoIncrementKey(databaseId, id)];
     for (const key of counters) ids.forget(key);
-    const isDestroyed = await destroyAtOnce(storage, [tableRange(id)]);
+    const isDestroyed = await destroyImmediately(storage, [tableRange(id)]);
     await inTransaction(storage, (transaction) => {
       for (const key of [...counters, recordKey(id)]) transaction.delete(key);
       // Tables and discarded ranges take their ids from one sequence, so the table's id is free for the record.

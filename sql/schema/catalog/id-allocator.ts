@@ -98,7 +98,7 @@ export class IdAllocator implements StatementIds {
   readonly #storage: Storage;
   readonly #ranges = new Map<Key, Range>();
   readonly #peers: PeerRanges | undefined;
-  readonly #isAlone: boolean;
+  readonly #isOnlyGateway: boolean;
   /** For each counter that is being advanced, the changes for its next transaction. A statement has at most one. */
   readonly #advances = new Map<Key, Advance[]>();
 
@@ -106,13 +106,13 @@ export class IdAllocator implements StatementIds {
   constructor(storage: Storage, peers: PeerRanges | undefined) {
     this.#storage = storage;
     this.#peers = peers;
-    this.#isAlone = peers === undefined;
+    this.#isOnlyGateway = peers === undefined;
     peers?.serve(this);
   }
 
   /** Returns whether the table's ids come from `advance` instead of ranges. A single server is in order anyway. */
   isOrdered(table: TableInfo): boolean {
-    return !this.#isAlone && table.options[AUTO_ID_CACHE] === '1';
+    return !this.#isOnlyGateway && table.options[AUTO_ID_CACHE] === '1';
   }
 
   /** Advances the table's AUTO_INCREMENT counter past an id that was stored by other means than INSERT. */
@@ -129,7 +129,7 @@ export class IdAllocator implements StatementIds {
     const range = this.#rangeOf(key);
     const id = nextOf(series, range.next);
     if (id <= range.last) {
-      range.next = id >= series.max ? id : behind(series, id);
+      range.next = id >= series.max ? id : positionAfter(series, id);
       range.skipped = 1n;
       return id;
     }
@@ -278,7 +278,7 @@ export class IdAllocator implements StatementIds {
    */
   peek(key: Key): ValueOrPromise<bigint> {
     const range = this.#ranges.get(key);
-    if (this.#isAlone && range !== undefined && range.next <= range.last) return range.next;
+    if (this.#isOnlyGateway && range !== undefined && range.next <= range.last) return range.next;
     return chain(this.#storage.getLatest(key), (value) => {
       const stored = parseCounter(value);
       return range !== undefined && (range.last === stored || range.next > stored) ? range.next : stored + 1n;
@@ -330,7 +330,7 @@ export class IdAllocator implements StatementIds {
     const last = await this.#change(key, opened, (stored) => {
       before = stored;
       from = behind > stored ? behind : stored;
-      if (isSeen && ahead > 0n && this.#isAlone)
+      if (isSeen && ahead > 0n && this.#isOnlyGateway)
         opened.openFrom = range.openFrom ?? (from === range.last ? range.next : from + 1n);
       return from + ahead;
     });
@@ -356,7 +356,7 @@ export class IdAllocator implements StatementIds {
       const stored = parseCounter(await transaction.get(key));
       const last = update(stored);
       if (last !== stored) transaction.put(key, encodeCounter(last));
-      if (this.#isAlone) await writeMark(transaction, openCounterKey(key), range.openFrom, last);
+      if (this.#isOnlyGateway) await writeMark(transaction, openCounterKey(key), range.openFrom, last);
       return last;
     });
   }
@@ -385,7 +385,7 @@ export function nextOf({ increment, offset, max }: IdSeries, from: bigint): bigi
 }
 
 /** Returns the position after `id`. MySQL ignores an offset larger than the increment here, but not in `nextOf`. */
-function behind({ increment, offset }: IdSeries, id: bigint): bigint {
+function positionAfter({ increment, offset }: IdSeries, id: bigint): bigint {
   return offset <= increment ? id + increment : (id / increment + 1n) * increment;
 }
 

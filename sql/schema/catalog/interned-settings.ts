@@ -10,7 +10,7 @@ import { inTransaction } from './metadata-transaction.ts';
 import { scanAll } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:session:';
-const KINDS: KeyRange = prefixRange(keyOf(PREFIX));
+const SETTINGS_RANGE: KeyRange = prefixRange(keyOf(PREFIX));
 
 /** System variables by name, in the same form as `DdlJob.session`. */
 export type SessionSettings = Readonly<Record<string, string | number | null>>;
@@ -21,38 +21,38 @@ export type SessionSettings = Readonly<Record<string, string | number | null>>;
  */
 export const CLIENT_COLLATION = 'client_collation';
 
-function kindKey(number: number): Key {
+function settingsKey(number: number): Key {
   return keyOf(`${PREFIX}${String(number).padStart(3, '0')}`);
 }
 
 /** Returns the number in the key of an interned settings record, or undefined for any other key. */
-export function sessionKindOfKey(key: Key): number | undefined {
+export function settingsIdOfKey(key: Key): number | undefined {
   return key.startsWith(PREFIX) ? Number(key.slice(PREFIX.length)) : undefined;
 }
 
-export function decodeSessionKind(value: Uint8Array): SessionSettings {
+export function decodeSessionSettings(value: Uint8Array): SessionSettings {
   return JSON.parse(Buffer.from(value).toString()) as SessionSettings;
 }
 
 /** Returns all interned settings by number. */
-export async function readSessionKinds(reader: Reader): Promise<ReadonlyMap<number, SessionSettings>> {
-  const pairs = await scanAll(reader, KINDS);
-  return new Map(pairs.map(({ key, value }) => [sessionKindOfKey(key) ?? 0, decodeSessionKind(value)]));
+export async function readInternedSettings(reader: Reader): Promise<ReadonlyMap<number, SessionSettings>> {
+  const pairs = await scanAll(reader, SETTINGS_RANGE);
+  return new Map(pairs.map(({ key, value }) => [settingsIdOfKey(key) ?? 0, decodeSessionSettings(value)]));
 }
 
 /** Sessions with the same settings share the object. */
-export interface SessionKind {
+export interface InternedSettings {
   readonly settings: SessionSettings;
   /** 0 until a number is assigned. Until then, each transaction writes the settings in a binlog metadata record. */
   number: number;
 }
 
 /** The number of combinations that are cached. */
-const MAX_KNOWN = 4096;
+const MAX_CACHED = 4096;
 
-export class SessionKinds {
+export class SettingsInterner {
   readonly #storage: Storage;
-  readonly #known = new LruCache<string, SessionKind>(MAX_KNOWN);
+  readonly #cache = new LruCache<string, InternedSettings>(MAX_CACHED);
   #numbering: Promise<void> = Promise.resolve();
   /** The binlog's event format, as last read. */
   eventFormat = 1;
@@ -61,13 +61,13 @@ export class SessionKinds {
     this.#storage = storage;
   }
 
-  of(settings: SessionSettings): SessionKind {
+  of(settings: SessionSettings): InternedSettings {
     const name = JSON.stringify(settings);
-    let kind = this.#known.get(name);
+    let kind = this.#cache.get(name);
     if (kind === undefined) {
       kind = { settings, number: 0 };
-      this.#known.set(name, kind);
-      this.#numbering = this.#numbering.then(this.#number.bind(this, kind, name)).catch(reportIfBug);
+      this.#cache.set(name, kind);
+      this.#numbering = this.#numbering.then(this.#assignId.bind(this, kind, name)).catch(reportIfBug);
     }
     return kind;
   }
@@ -81,12 +81,12 @@ export class SessionKinds {
    * Assigns a number in the background. If that fails or the numbers are exhausted, transactions keep writing the full
    * settings.
    */
-  async #number(kind: SessionKind, name: string): Promise<void> {
+  async #assignId(kind: InternedSettings, name: string): Promise<void> {
     const assigned = await inTransaction(this.#storage, async (transaction) => {
-      const taken = await readSessionKinds(transaction);
+      const taken = await readInternedSettings(transaction);
       const same = [...taken].find(([, settings]) => JSON.stringify(settings) === name);
       const number = same?.[0] ?? taken.size + 1;
-      if (same === undefined && number <= MAX_SESSION_KIND) transaction.put(kindKey(number), Buffer.from(name));
+      if (same === undefined && number <= MAX_SESSION_KIND) transaction.put(settingsKey(number), Buffer.from(name));
       return number;
     });
     if (assigned <= MAX_SESSION_KIND) kind.number = assigned;

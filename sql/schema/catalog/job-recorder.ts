@@ -123,7 +123,7 @@ export class JobRecorder {
       work: hasEnded({ state }) ? undefined : work,
     };
     this.#pending = job;
-    await moveReplica(transaction, job, known);
+    await advanceReplicaPosition(transaction, job, known);
     putJob(transaction, job, known);
     return id;
   }
@@ -141,7 +141,7 @@ export class JobRecorder {
     const job = hasEnded(next) ? { ...next, work: undefined } : next;
     await inTransaction(storage, async (transaction) => {
       await checkOwner(transaction, known, job.state);
-      await moveReplica(transaction, job, known);
+      await advanceReplicaPosition(transaction, job, known);
       putJob(transaction, job, known);
     });
     this.#job = job;
@@ -160,7 +160,11 @@ export function explainLostJob(error: unknown): never {
 }
 
 /** A replicated job starts only while its applier owns the channel, and moves the channel's position as it succeeds. */
-async function moveReplica(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): Promise<void> {
+async function advanceReplicaPosition(
+  transaction: Transaction,
+  job: DdlJob,
+  before: DdlJob | undefined,
+): Promise<void> {
   if (job.replicated === undefined) return;
   if (before === undefined) await beginStep(transaction, job.replicated);
   if (job.state === 'synced') await finishStep(transaction, job.replicated);

@@ -130,7 +130,7 @@ export function tableCountKey(tableId: number): Key {
 }
 
 /** The key of a table's collected statistics, by table identity. */
-export function collectedKey(identity: number): Key {
+export function tableStatisticsKey(identity: number): Key {
   return hashKey('TableStatistics', `Table:${identity}`);
 }
 
@@ -194,9 +194,9 @@ export function schemaTimeKey(version: number): Key {
 export const oldestVersionKey: Key = stringKey('OldestSchemaVersion');
 
 /** For each consumer, the timestamp from which it needs the schema history. */
-export const historyNeeds: KeyRange = prefixRange(hashPrefix('HistoryNeeds'));
+export const schemaHistoryPins: KeyRange = prefixRange(hashPrefix('HistoryNeeds'));
 
-export function historyNeedKey(name: string): Key {
+export function schemaHistoryPinKey(name: string): Key {
   return hashKey('HistoryNeeds', name);
 }
 

@@ -60,7 +60,7 @@ export interface TableWait {
 }
 
 /** A request for an exclusive lock. The caller polls `isGranted`. */
-export interface ExclusiveClaim {
+export interface ExclusiveLockRequest {
   readonly isGranted: boolean;
   /** Releases the lock or leaves the queue. Must be called only once. */
   release(): void;
@@ -103,7 +103,7 @@ export class MetadataLocks {
   readonly #clock: Clock;
   readonly #transactionWaits = new Set<TransactionWait>();
   readonly #tables = new Map<number, TableLock>();
-  readonly #held = new GcFriendlyMap<object, number[]>();
+  readonly #tablesByOwner = new GcFriendlyMap<object, number[]>();
   #lockedForWriting = 0;
 
   constructor(options: MetadataLocksOptions) {
@@ -167,11 +167,11 @@ export class MetadataLocks {
 
   /** Returns whether `owner` holds a shared lock on the table, that is, has written it or was about to. */
   holds(owner: object, tableId: number): boolean {
-    return this.#held.get(owner)?.includes(tableId) === true;
+    return this.#tablesByOwner.get(owner)?.includes(tableId) === true;
   }
 
   heldBy(owner: object): readonly HeldTable[] {
-    return (this.#held.get(owner) ?? []).map((id) => {
+    return (this.#tablesByOwner.get(owner) ?? []).map((id) => {
       const { holders, readers } = this.#lockOf(id);
       return { id, version: holders.get(owner) ?? 0, mode: readers.has(owner) ? 'read' : 'write' };
     });
@@ -179,10 +179,10 @@ export class MetadataLocks {
 
   /** Transfers the shared locks of `owner` to `next`, which must have none. */
   passOn(owner: object, next: object): void {
-    const tables = this.#held.get(owner);
+    const tables = this.#tablesByOwner.get(owner);
     if (tables === undefined) return;
-    this.#held.delete(owner);
-    this.#held.set(next, tables);
+    this.#tablesByOwner.delete(owner);
+    this.#tablesByOwner.set(next, tables);
     for (const tableId of tables) {
       const { holders, readers } = this.#tables.get(tableId) ?? {};
       const since = holders?.get(owner);
@@ -194,9 +194,9 @@ export class MetadataLocks {
 
   /** Releases all shared locks of `owner` when its transaction ends. It is idempotent. */
   release(owner: object): void {
-    const tables = this.#held.get(owner);
+    const tables = this.#tablesByOwner.get(owner);
     if (tables === undefined) return;
-    this.#held.delete(owner);
+    this.#tablesByOwner.delete(owner);
     for (const tableId of tables) {
       const lock = this.#tables.get(tableId);
       if (lock === undefined) continue;
@@ -225,8 +225,8 @@ export class MetadataLocks {
   }
 
   /** Queues for a table's exclusive lock on behalf of DDL on another gateway, and holds it until `release`. */
-  claimExclusive(tableId: number, own?: string): ExclusiveClaim {
-    return this.#claim(tableId, (lock) => {
+  claimExclusive(tableId: number, own?: string): ExclusiveLockRequest {
+    return this.#requestLock(tableId, (lock) => {
       if (!isFree(lock, own)) return undefined;
       lock.exclusive = true;
       return () => {
@@ -236,8 +236,8 @@ export class MetadataLocks {
   }
 
   /** Queues for a LOCK TABLES lock with the given name, and holds it until `release`. */
-  claimLock(tableId: number, mode: TableLockMode, name: string): ExclusiveClaim {
-    return this.#claim(tableId, (lock) => {
+  claimLock(tableId: number, mode: TableLockMode, name: string): ExclusiveLockRequest {
+    return this.#requestLock(tableId, (lock) => {
       const isGranted =
         mode === 'read' ? !lock.exclusive && allowsReaders(lock) && !hasWriters(lock) : isFree(lock, undefined);
       if (!isGranted) return undefined;
@@ -289,7 +289,7 @@ export class MetadataLocks {
   }
 
   /** `take` tries to acquire the lock. It returns a release function, or undefined if the lock is not available. */
-  #claim(tableId: number, take: (lock: TableLock) => (() => void) | undefined): ExclusiveClaim {
+  #requestLock(tableId: number, take: (lock: TableLock) => (() => void) | undefined): ExclusiveLockRequest {
     const lock = this.#lockOf(tableId);
     let giveBack: (() => void) | undefined;
     const attempt = (): void => {
@@ -331,14 +331,14 @@ export class MetadataLocks {
       } catch (error) {
         this.#advance(tableId, lock);
         if (!isLockTimeout(error) || this.#clock.monotonicMs() >= deadlineMs) throw error;
-        await this.#untilGone(blockers, deadlineMs, checkInterrupted);
+        await this.#waitForOwners(blockers, deadlineMs, checkInterrupted);
       }
     }
   }
 
   /** Resolves when these transactions have ended. */
-  async #untilGone(awaited: Set<object>, deadlineMs: number, checkInterrupted?: () => void): Promise<void> {
-    for (const owner of awaited) if (!this.#held.has(owner)) awaited.delete(owner);
+  async #waitForOwners(awaited: Set<object>, deadlineMs: number, checkInterrupted?: () => void): Promise<void> {
+    for (const owner of awaited) if (!this.#tablesByOwner.has(owner)) awaited.delete(owner);
     if (awaited.size === 0) return;
     const ended: (() => void)[] = [];
     const wait: TransactionWait = { awaited, done: () => ended[0]?.() };
@@ -374,8 +374,8 @@ export class MetadataLocks {
 
   #grant(tableId: number, lock: TableLock, owner: object): void {
     lock.holders.set(owner, this.#options.version());
-    const tables = this.#held.get(owner);
-    if (tables === undefined) this.#held.set(owner, [tableId]);
+    const tables = this.#tablesByOwner.get(owner);
+    if (tables === undefined) this.#tablesByOwner.set(owner, [tableId]);
     else tables.push(tableId);
   }
 

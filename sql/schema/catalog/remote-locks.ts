@@ -1,11 +1,11 @@
 /** Enforces on this gateway the explicit locks that sessions of other gateways hold. See `explicit-locks.ts`. */
 
-import { claimAll, type LocalLocks } from './explicit-locks.ts';
-import type { ExclusiveClaim } from './metadata-locks.ts';
+import { type LocalLocks, requestLocalLocks } from './explicit-locks.ts';
+import type { ExclusiveLockRequest } from './metadata-locks.ts';
 import type { GatewayRecord } from './schema-records.ts';
 
 export class RemoteLocks {
-  readonly #claims = new Map<string, ExclusiveClaim>();
+  readonly #lockRequests = new Map<string, ExclusiveLockRequest>();
 
   /** Requests newly listed locks, and releases those that are no longer listed. */
   follow(others: Iterable<GatewayRecord>, local: LocalLocks): void {
@@ -13,28 +13,28 @@ export class RemoteLocks {
     for (const { locks = [] } of others) {
       for (const lock of locks) {
         listed.add(lock.name);
-        if (!this.#claims.has(lock.name)) this.#claims.set(lock.name, claimAll(local, lock));
+        if (!this.#lockRequests.has(lock.name)) this.#lockRequests.set(lock.name, requestLocalLocks(local, lock));
       }
     }
-    for (const name of [...this.#claims.keys()]) if (!listed.has(name)) this.#giveBack(name);
+    for (const name of [...this.#lockRequests.keys()]) if (!listed.has(name)) this.#release(name);
   }
 
   /** Returns the names of the locks that have been granted on this gateway. */
   granted(): readonly string[] {
-    return [...this.#claims].filter(([, claim]) => claim.isGranted).map(([name]) => name);
+    return [...this.#lockRequests].filter(([, claim]) => claim.isGranted).map(([name]) => name);
   }
 
   releaseAll(): void {
-    for (const name of [...this.#claims.keys()]) this.#giveBack(name);
+    for (const name of [...this.#lockRequests.keys()]) this.#release(name);
   }
 
   get size(): number {
-    return this.#claims.size;
+    return this.#lockRequests.size;
   }
 
-  #giveBack(name: string): void {
-    const claim = this.#claims.get(name);
-    this.#claims.delete(name);
+  #release(name: string): void {
+    const claim = this.#lockRequests.get(name);
+    this.#lockRequests.delete(name);
     claim?.release();
   }
 }

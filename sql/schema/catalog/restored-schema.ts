@@ -25,12 +25,12 @@ import {
   databasesRange,
   definitionOf,
   endedJobs,
-  historyNeeds,
   nextGlobalIdKey,
   oldestVersionKey,
   programsRange,
   recycleBin,
   schemaDiffs,
+  schemaHistoryPins,
   schemaTimes,
   schemaVersionKey,
 } from './meta-keys.ts';
@@ -45,7 +45,7 @@ const SERVICE = 'mshoal:';
 /** The only keys under that prefix that are restored. */
 const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
 /** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
-const HISTORY = [endedJobs, historyNeeds, recycleBin, schemaDiffs, schemaTimes];
+const HISTORY = [endedJobs, schemaHistoryPins, recycleBin, schemaDiffs, schemaTimes];
 
 export function isSchemaKey(key: Key): boolean {
   return key.startsWith(META);

@@ -16,11 +16,11 @@ import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   endedJobKey,
-  historyNeedKey,
-  historyNeeds,
   oldestVersionKey,
   schemaDiffKey,
   schemaDiffPartKey,
+  schemaHistoryPinKey,
+  schemaHistoryPins,
   schemaTimeKey,
 } from './meta-keys.ts';
 import { changeKeys } from './metadata-transaction.ts';
@@ -28,16 +28,16 @@ import { scanAll } from './range-scans.ts';
 
 const KEPT_VERSIONS = 4096;
 /** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */
-const FORGOTTEN_AT_ONCE = 4;
+const PURGE_BATCH_VERSIONS = 4;
 /**
  * DROP DATABASE can touch any number of tables. A diff that exceeds the maximum value size is split into parts of this
  * size.
  */
 const PART_BYTES = 1 << 20;
 /** How long a commit timestamp waits to be written together with the next schema change. */
-const NOTE_MS = 500;
+const TIMES_FLUSH_DELAY_MS = 500;
 /** How many recent versions are checked at startup for commit timestamps that a crashed process did not persist. */
-const MENDED_VERSIONS = 8;
+const MAX_REPAIRED_VERSIONS = 8;
 
 interface TableBefore {
   readonly databaseId: number;
@@ -120,8 +120,8 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
   const last = newest - KEPT_VERSIONS;
   if (last < 1) return;
   let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
-  const neededSince = await oldestNeed(transaction);
-  for (let i = 0; i < FORGOTTEN_AT_ONCE && oldest <= last; i++, oldest++) {
+  const neededSince = await oldestPin(transaction);
+  for (let i = 0; i < PURGE_BATCH_VERSIONS && oldest <= last; i++, oldest++) {
     // The schema at a time is found by undoing all later versions, so the first version after that time must be
     // retained.
     const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
@@ -135,9 +135,9 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
   transaction.put(oldestVersionKey, encodeCounter(BigInt(oldest)));
 }
 
-async function oldestNeed(reader: Reader): Promise<bigint | undefined> {
+async function oldestPin(reader: Reader): Promise<bigint | undefined> {
   let oldest: bigint | undefined;
-  for (const { value } of await scanAll(reader, historyNeeds)) {
+  for (const { value } of await scanAll(reader, schemaHistoryPins)) {
     const since = parseCounter(value);
     if (oldest === undefined || since < oldest) oldest = since;
   }
@@ -150,7 +150,7 @@ export class SchemaHistory {
   /** Commit timestamps that are not in the store yet, by version. */
   readonly #times = new Map<number, Ts>();
   #timer: TimerHandle | undefined;
-  #noted: Promise<void> = Promise.resolve();
+  #pendingWrite: Promise<void> = Promise.resolve();
 
   constructor(storage: Storage, timers: Timers) {
     this.#storage = storage;
@@ -163,8 +163,8 @@ export class SchemaHistory {
    */
   committed(version: number, commitTs: Ts): void {
     this.#times.set(version, commitTs);
-    this.#timer ??= this.#timers.after(NOTE_MS, () => {
-      this.#noted = this.#writeTimes();
+    this.#timer ??= this.#timers.after(TIMES_FLUSH_DELAY_MS, () => {
+      this.#pendingWrite = this.#writeTimes();
     });
   }
 
@@ -191,7 +191,7 @@ export class SchemaHistory {
 
   /** Resolves when nothing is left to write. */
   async settled(): Promise<void> {
-    await this.#noted;
+    await this.#pendingWrite;
     await this.#writeTimes();
   }
 
@@ -201,12 +201,12 @@ export class SchemaHistory {
    */
   need(name: string, since: Ts | undefined): Promise<void> {
     const value = since === undefined ? undefined : encodeCounter(since);
-    return changeKeys(this.#storage, [{ key: historyNeedKey(name), value }]);
+    return changeKeys(this.#storage, [{ key: schemaHistoryPinKey(name), value }]);
   }
 
   /** Recovers the commit timestamps that a crashed process did not persist. */
   async mend(newest: number): Promise<void> {
-    for (let version = newest; version > 0 && version > newest - MENDED_VERSIONS; version--) {
+    for (let version = newest; version > 0 && version > newest - MAX_REPAIRED_VERSIONS; version--) {
       const ts = await this.#storage.currentTs();
       const reader = this.#storage.snapshot(ts);
       if ((await reader.get(schemaTimeKey(version))) !== undefined) continue;

@@ -7,7 +7,7 @@
 
 import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../../base/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { QUESTION_PREFIX, type Question } from './gateway-rpc.ts';
+import { REQUEST_PREFIX, type RpcRequest } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeRecord } from './json-records.ts';
 import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
@@ -76,7 +76,7 @@ export interface SchemaRecords {
   readonly accountsVersion: string;
   readonly gateways: ReadonlyMap<string, GatewayRecord>;
   readonly claims: readonly ClaimRecord[];
-  readonly questions: readonly Question[];
+  readonly questions: readonly RpcRequest[];
 }
 
 export function gatewayKey(gatewayId: string): Key {
@@ -108,7 +108,7 @@ export function decodeGateway(value: Uint8Array): GatewayRecord {
 export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> {
   const gateways = new Map<string, GatewayRecord>();
   const claims: ClaimRecord[] = [];
-  const questions: Question[] = [];
+  const questions: RpcRequest[] = [];
   const scanner = reader.scan(RECORDS, {});
   try {
     const [versions, first] = await Promise.all([
@@ -118,7 +118,7 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
     for (let page = first; page.length > 0; page = await scanner.next(PAGE)) {
       for (const { key, value } of page) {
         const name = keyToBytes(key).toString('latin1');
-        if (name.startsWith(QUESTION_PREFIX)) questions.push(decodeRecord(value));
+        if (name.startsWith(REQUEST_PREFIX)) questions.push(decodeRecord(value));
         else if (name.startsWith(GATEWAY_PREFIX)) {
           const record = decodeGateway(value);
           gateways.set(record.gatewayId, record);

@@ -44,7 +44,7 @@ import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { encodeRecord } from './json-records.ts';
 import { schemaVersionKey } from './meta-keys.ts';
-import { type ExclusiveClaim, isLockTimeout, type TableWait } from './metadata-locks.ts';
+import { type ExclusiveLockRequest, isLockTimeout, type TableWait } from './metadata-locks.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { locksLost, Registration, renewalFailed } from './registration.ts';
 import { RemoteLocks } from './remote-locks.ts';
@@ -68,11 +68,11 @@ export const SCHEMA_LEASE_MS = 10_000;
 /** How often a gateway polls all coordination records while a change is in progress or there are no change notices. */
 const POLL_MS = 200;
 /**
- * For `ALERT_MS` after a change, a gateway checks at this interval whether it has something to acknowledge. Without change
+ * For `FAST_POLL_WINDOW_MS` after a change, a gateway checks at this interval whether it has something to acknowledge. Without change
  * notices it also polls the schema version key and the claim key.
  */
 const QUICK_POLL_MS = 20;
-const ALERT_MS = 10_000;
+const FAST_POLL_WINDOW_MS = 10_000;
 /** How often a waiting schema change polls for acknowledgements. */
 const WAIT_MS = 10;
 /** The initial and maximum time for which waiting DDL blocks new writers in one attempt. */
@@ -90,7 +90,7 @@ const TIMER_SLACK_MS = 10;
 const RENEWAL_WAIT_MS = 20_000;
 const RENEWAL_RETRY_MS = 100;
 /** How long a schema change keeps waiting while the gateway records cannot be read. */
-const UNSEEN_LIMIT_MS = 60_000;
+const MAX_OUTAGE_WAIT_MS = 60_000;
 /** Logins do not rely on the last part of a lease, because PD's time jumps ahead when its leader changes. */
 const LOGIN_MARGIN_MS = 4000;
 
@@ -104,7 +104,7 @@ interface SchemaSyncHost extends LocalLocks {
 /** The local lock that is held for another gateway's claim. */
 interface RemoteClaim {
   readonly tableId: number;
-  readonly lock: ExclusiveClaim;
+  readonly lock: ExclusiveLockRequest;
 }
 
 interface ClaimWait extends TableWait {
@@ -145,17 +145,17 @@ export class SchemaSync implements SharedLocks {
   readonly #polls: PeriodicTask;
   readonly #quickPolls: PeriodicTask;
   /** Schema changes come in bursts, so polling is faster until this time. */
-  #alertUntilMs = Number.NEGATIVE_INFINITY;
+  #fastPollUntilMs = Number.NEGATIVE_INFINITY;
   /** The value of the claim key at the last poll. */
   #lastClaim: string | undefined;
   /** The time until the next poll if no notice arrives. */
-  #quietMs = POLL_MS;
+  #idlePollMs = POLL_MS;
   /** No transaction has begun since the lease was renewed. */
   #isIdle = false;
   #isClosed = false;
-  #claims = 0;
+  #claimCounter = 0;
   /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
-  readonly #held = new Set<string>();
+  readonly #ownClaimIds = new Set<string>();
   /**
    * The number of changes running under claims. Re-registration waits for them, because it does not carry their claims
    * over.
@@ -178,12 +178,12 @@ export class SchemaSync implements SharedLocks {
       notices: storage.notices,
       topics: ['schema', 'gateways'],
       pollMs: POLL_MS,
-      notifiedMs: () => this.#quietMs,
+      notifiedMs: () => this.#idlePollMs,
       round: () => this.#poll(),
     });
     this.#quickPolls = new PeriodicTask({
       timers: env.timers,
-      intervalMs: () => (env.clock.monotonicMs() < this.#alertUntilMs ? QUICK_POLL_MS : Number.POSITIVE_INFINITY),
+      intervalMs: () => (env.clock.monotonicMs() < this.#fastPollUntilMs ? QUICK_POLL_MS : Number.POSITIVE_INFINITY),
       round: () => this.#quickPoll(),
     });
   }
@@ -300,13 +300,13 @@ export class SchemaSync implements SharedLocks {
 
   async #withClaim<T>(tableIds: readonly number[], wait: ClaimWait, change: () => Promise<T>): Promise<T> {
     const { deadlineMs, holdMs, own, checkInterrupted } = wait;
-    const claimId = `${this.gatewayId}:${++this.#claims}`;
+    const claimId = `${this.gatewayId}:${++this.#claimCounter}`;
     const registration = this.#registration;
-    this.#held.add(claimId);
+    this.#ownClaimIds.add(claimId);
     try {
       await this.#claim(tableIds, claimId, wait);
     } catch (error) {
-      this.#held.delete(claimId);
+      this.#ownClaimIds.delete(claimId);
       throw error;
     }
     this.#running++;
@@ -317,14 +317,14 @@ export class SchemaSync implements SharedLocks {
       const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
       const begin = async (): Promise<T> => {
         const wants = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(claimId);
-        await this.#untilOthers(wants, untilMs, checkInterrupted);
+        await this.#waitForOtherGateways(wants, untilMs, checkInterrupted);
         return change();
       };
       const { metadataLocks } = this.#requireHost();
       return await metadataLocks.withExclusive(tableIds, { timeoutMs, checkInterrupted, own }, begin);
     } finally {
       this.#running--;
-      this.#held.delete(claimId);
+      this.#ownClaimIds.delete(claimId);
       // If this fails, a later poll deletes the claim.
       await this.#unclaim(tableIds, claimId).catch(reportIfBug);
     }
@@ -358,7 +358,7 @@ export class SchemaSync implements SharedLocks {
   untilAcknowledged(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
     const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
       !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
-    return this.#untilOthers(isDone, untilMs, () => {
+    return this.#waitForOtherGateways(isDone, untilMs, () => {
       if (!this.#locks.some((lock) => lock.name === name)) throw locksLost();
       keepWaiting();
     });
@@ -371,14 +371,14 @@ export class SchemaSync implements SharedLocks {
   untilWritten(tableId: number, version: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     const isDone = ({ schemaVersion, olderWrites }: GatewayRecord): boolean =>
       schemaVersion >= version && (olderWrites?.[tableId] ?? version) >= version;
-    return this.#untilOthers(isDone, Number.POSITIVE_INFINITY, keepWaiting);
+    return this.#waitForOtherGateways(isDone, Number.POSITIVE_INFINITY, keepWaiting);
   }
 
   /** Resolves when every gateway works with `version` or a later one, or has lost its lease. */
   published(version: number): Promise<void> {
     this.#pollQuickly();
     this.#storage.notices?.publish('schema');
-    return this.#untilOthers(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
+    return this.#waitForOtherGateways(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
   }
 
   /** See `AccountsLease`. A restore replaces the accounts as a part of a schema change. */
@@ -394,7 +394,7 @@ export class SchemaSync implements SharedLocks {
     await this.#poll().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
     const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
       accountsVersion === undefined || accountsVersion === newest.accountsVersion;
-    await this.#untilOthers(knows, Number.POSITIVE_INFINITY);
+    await this.#waitForOtherGateways(knows, Number.POSITIVE_INFINITY);
   }
 
   /** Deregisters this gateway. */
@@ -413,13 +413,13 @@ export class SchemaSync implements SharedLocks {
   // ---- the lease ------------------------------------------------------------------------------------------------------
 
   #lostRegistration(): Registration {
-    const registration = new Registration(NO_TS, (of, commitTs) => this.#allow(of, commitTs));
+    const registration = new Registration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
     registration.isLost = true;
     registration.outcome = locksLost();
     return registration;
   }
 
-  async #allow(registration: Registration, commitTs: Ts): Promise<void> {
+  async #extendLeaseForCommit(registration: Registration, commitTs: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!registration.allows(commitTs)) {
       if (this.#isClosed) throw locksLost();
@@ -446,19 +446,19 @@ export class SchemaSync implements SharedLocks {
 
   async #pollNow(leaseBeyond: Ts = NO_TS): Promise<void> {
     if (this.#isClosed) return;
-    this.#quietMs = POLL_MS;
+    this.#idlePollMs = POLL_MS;
     const { ts, records } = await this.#records();
     const own = records.gateways.get(this.gatewayId);
     if (own === undefined || own.registeredTs !== this.#registration.registeredTs) return this.#register();
-    await this.#follow(records);
+    await this.#applyRecords(records);
     for (const { gatewayId, claimId, tableId } of records.claims)
-      if (gatewayId === this.gatewayId && !this.#held.has(claimId)) await this.#unclaim([tableId], claimId);
+      if (gatewayId === this.gatewayId && !this.#ownClaimIds.has(claimId)) await this.#unclaim([tableId], claimId);
     this.rpc.receive(records.questions);
     await this.#removeExpired(ts, records);
     const isLow = physicalMsOf(ts) > this.#renewalMs(own.leaseUntil);
     if (isLow || leaseBeyond > own.leaseUntil || this.#isRecordStale()) await this.#renew();
     if (this.#isInProgress(records)) this.#polls.wake(POLL_MS);
-    else this.#quietMs = Math.max(POLL_MS, this.#untilLeaseEventMs(ts, records));
+    else this.#idlePollMs = Math.max(POLL_MS, this.#untilLeaseEventMs(ts, records));
   }
 
   /** Returns whether something may need this gateway's attention without a further notice. */
@@ -485,13 +485,13 @@ export class SchemaSync implements SharedLocks {
   async #register(): Promise<void> {
     const former = this.#registration;
     former.isLost = true;
-    if (this.#held.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
+    if (this.#ownClaimIds.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
     this.#polls.wake(POLL_MS);
     if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
     this.#locks = NO_LOCKS;
     const askedMs = this.#env.clock.monotonicMs();
     const ts = await this.#storage.currentTs();
-    const registration = new Registration(ts, (of, commitTs) => this.#allow(of, commitTs));
+    const registration = new Registration(ts, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
     let record = this.#record(ts, ts);
     await inTransaction(this.#storage, async (transaction) => {
       await this.#takeServerId(transaction);
@@ -501,7 +501,7 @@ export class SchemaSync implements SharedLocks {
     this.#ownRecord = record;
     this.#storage.notices?.publish('gateways');
     const { records } = await this.#records();
-    await this.#follow(records);
+    await this.#applyRecords(records);
     registration.allowedUntil = record.leaseUntil;
     registration.runsUntilMs = askedMs + SCHEMA_LEASE_MS;
     registration.schemaVersion = record.schemaVersion;
@@ -539,7 +539,7 @@ export class SchemaSync implements SharedLocks {
   }
 
   /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
-  async #follow(records: SchemaRecords): Promise<void> {
+  async #applyRecords(records: SchemaRecords): Promise<void> {
     const host = this.#requireHost();
     if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
     this.#polledSchemaVersion = records.schemaVersion;
@@ -562,7 +562,7 @@ export class SchemaSync implements SharedLocks {
   }
 
   #pollQuickly(): void {
-    this.#alertUntilMs = this.#env.clock.monotonicMs() + ALERT_MS;
+    this.#fastPollUntilMs = this.#env.clock.monotonicMs() + FAST_POLL_WINDOW_MS;
     this.#quickPolls.wake(QUICK_POLL_MS);
   }
 
@@ -639,7 +639,7 @@ export class SchemaSync implements SharedLocks {
    * Waits until all other gateways are ready. Polls can fail during region or PD leader changes. The schema change may
    * have committed already and must not be reported as failed, so only a long outage ends the wait.
    */
-  async #untilOthers(
+  async #waitForOtherGateways(
     isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean,
     deadlineMs: number,
     keepWaiting?: () => ValueOrPromise<void>,
@@ -653,7 +653,7 @@ export class SchemaSync implements SharedLocks {
         seenMs = clock.monotonicMs();
       } catch (error) {
         const isTransient = error instanceof TransactionError && !this.#isClosed;
-        if (!isTransient || clock.monotonicMs() - seenMs > UNSEEN_LIMIT_MS) throw error;
+        if (!isTransient || clock.monotonicMs() - seenMs > MAX_OUTAGE_WAIT_MS) throw error;
       }
       if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       await pause(timers, WAIT_MS);

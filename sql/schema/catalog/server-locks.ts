@@ -7,7 +7,7 @@
  */
 
 import type { Env } from '../../../base/index.ts';
-import { type ExclusiveClaim, waitInQueue } from './metadata-locks.ts';
+import { type ExclusiveLockRequest, waitInQueue } from './metadata-locks.ts';
 
 export type ServerLockMode = 'read' | 'backup';
 
@@ -31,7 +31,7 @@ export class ServerLocks {
   /** True while commits are blocked. */
   isClosed = false;
   #commits = 0;
-  #definitions = 0;
+  #runningDdlCount = 0;
   /** The names of the locks that are granted or requested. */
   readonly #locks: Readonly<Record<ServerLockMode, Set<string>>> = { read: new Set(), backup: new Set() };
   readonly #waiters: (() => void)[] = [];
@@ -77,21 +77,21 @@ export class ServerLocks {
       const timeoutMs = Math.max(0, deadlineMs - this.#env.clock.monotonicMs());
       await this.#untilFree(() => !isBlockedBy(mode), { ...wait, timeoutMs }, WAITING_FOR[mode]);
     }
-    this.#definitions++;
+    this.#runningDdlCount++;
     try {
       return await change();
     } finally {
-      this.#definitions--;
+      this.#runningDdlCount--;
       this.#changed();
     }
   }
 
   /** Requests a lock. The lock, or the pending request, lasts until `release`. */
-  claim(mode: ServerLockMode, holder: string): ExclusiveClaim {
+  claim(mode: ServerLockMode, holder: string): ExclusiveLockRequest {
     const locks = this.#locks[mode];
     locks.add(holder);
     this.#changed();
-    const isGranted = (): boolean => this.#definitions === 0 && (mode === 'backup' || this.#commits === 0);
+    const isGranted = (): boolean => this.#runningDdlCount === 0 && (mode === 'backup' || this.#commits === 0);
     return {
       get isGranted() {
         return isGranted();
@@ -119,7 +119,7 @@ export class ServerLocks {
   }
 
   #changed(): void {
-    this.isClosed = this.#locks.read.size > 0 && this.#definitions === 0;
+    this.isClosed = this.#locks.read.size > 0 && this.#runningDdlCount === 0;
     for (const resume of this.#waiters.splice(0)) resume();
   }
 }

@@ -10,7 +10,7 @@ import { indexRange, type TableInfo, tableRange } from '../../../engine/index.ts
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { SchemaEdit } from './catalog.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
-import { destroyAtOnce } from './discarded-ranges.ts';
+import { destroyImmediately } from './discarded-ranges.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
 import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
 import type { TableWait } from './metadata-locks.ts';
@@ -27,7 +27,7 @@ interface CopyJson {
   readonly of: number;
 }
 
-interface Home {
+interface CatalogServices {
   readonly hiddenTables: { collect(): Promise<void> };
   readonly storage: Storage;
   snapshot(): CatalogSnapshot;
@@ -49,16 +49,16 @@ export function endCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
 }
 
 export class UnfinishedChanges {
-  readonly #home: Home;
-  readonly #rounds: PeriodicTask;
+  readonly #home: CatalogServices;
+  readonly #cleanupTask: PeriodicTask;
 
-  constructor(home: Home, timers: Timers) {
+  constructor(home: CatalogServices, timers: Timers) {
     this.#home = home;
-    this.#rounds = new PeriodicTask({ timers, intervalMs: CHECK_MS, round: () => this.collect() });
+    this.#cleanupTask = new PeriodicTask({ timers, intervalMs: CHECK_MS, round: () => this.collect() });
   }
 
   start(): void {
-    this.#rounds.startNow();
+    this.#cleanupTask.startNow();
   }
 
   /** Cleans up after all interrupted changes, including imports. */
@@ -70,7 +70,7 @@ export class UnfinishedChanges {
       ...(await this.#copied()),
     ]);
     for (const id of ids) {
-      if (this.#rounds.isClosed) return;
+      if (this.#cleanupTask.isClosed) return;
       await this.#home.withTables([id], { timeoutMs: WAIT_MS }, () => this.settle(id));
     }
   }
@@ -101,7 +101,7 @@ export class UnfinishedChanges {
   async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {
     const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
     // Where it is safe, the rows go first, because the change may have failed on a full disk.
-    const areDestroyed = !mayBeSwapped && (await destroyAtOnce(this.#home.storage, ids.map(rangeOf)));
+    const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#home.storage, ids.map(rangeOf)));
     await this.#home.change(async (schema) => {
       const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
       for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
@@ -120,8 +120,8 @@ export class UnfinishedChanges {
   }
 
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#cleanupTask.close();
+    await this.#cleanupTask.untilIdle();
   }
 }
 

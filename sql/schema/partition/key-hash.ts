@@ -53,7 +53,7 @@ function addByte(state: State, byte: number): void {
 function columnHash(type: FieldType, isOld: boolean): ColumnHash {
   if (type.class === 'string') return textHash(type);
   const image = imageOf(type);
-  if (isOld ? !isListed(type) : isListed(type) || !isNumeric(type)) {
+  if (isOld ? !isEnumOrSet(type) : isEnumOrSet(type) || !isNumeric(type)) {
     return (state, value) => {
       for (const byte of image(value)) addByte(state, byte);
     };
@@ -71,7 +71,7 @@ function isNumeric({ class: kind, name }: FieldType): boolean {
   return (kind === 'int' && name !== 'bit') || kind === 'real' || kind === 'decimal' || name === 'date';
 }
 
-function isListed({ class: kind }: FieldType): boolean {
+function isEnumOrSet({ class: kind }: FieldType): boolean {
   return kind === 'enum' || kind === 'set';
 }
 

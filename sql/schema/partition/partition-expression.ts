@@ -24,10 +24,10 @@ const OPTIONS: ResolveOptions = {
   database: null,
 };
 
-export type Moment = 'date' | 'time' | 'datetime' | 'timestamp';
+export type TemporalKind = 'date' | 'time' | 'datetime' | 'timestamp';
 
 /** The argument types that each function allows. With any other type, the result would depend on the session. */
-export const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly Moment[]>> = {
+export const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly TemporalKind[]>> = {
   datediff: ['date', 'datetime'],
   day: ['date', 'datetime'],
   dayofmonth: ['date', 'datetime'],

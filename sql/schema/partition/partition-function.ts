@@ -30,7 +30,7 @@ import { MAXVALUE, valuesOf } from './partition-value.ts';
 type Row = readonly Datum[];
 
 /** One level of partitioning: it chooses a partition, or a subpartition within one. */
-export interface Chooser {
+export interface PartitionSelector {
   readonly rule: PartitionRule;
   /** The offsets of the partition columns, in definition order. */
   readonly offsets: readonly number[];
@@ -47,23 +47,23 @@ export interface Chooser {
 }
 
 /** Sorts above every encoded value, because no type flag is this large. */
-const ABOVE_ALL = '\xff';
+const MAXVALUE_KEY = '\xff';
 
 export class PartitionFunction {
   readonly partitioning: PartitioningInfo;
-  readonly partitions: Chooser;
-  readonly subpartitions: Chooser | undefined;
+  readonly partitions: PartitionSelector;
+  readonly subpartitions: PartitionSelector | undefined;
   readonly #perPartition: number;
   /** The offsets of the partition columns that are TIMESTAMPs. */
-  readonly #stamps: readonly number[];
+  readonly #timestampOffsets: readonly number[];
 
   constructor(table: TableInfo, partitioning: PartitioningInfo) {
     this.partitioning = partitioning;
-    this.partitions = makeChooser(table, partitioning, partitioning.partitions);
+    this.partitions = makeSelector(table, partitioning, partitioning.partitions);
     const { subpartitions: rule, partitions } = partitioning;
     this.#perPartition = Math.max(1, partitions[0]?.subpartitions.length ?? 0);
-    this.subpartitions = rule && makeChooser(table, rule, partitions[0]?.subpartitions ?? []);
-    this.#stamps = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
+    this.subpartitions = rule && makeSelector(table, rule, partitions[0]?.subpartitions ?? []);
+    this.#timestampOffsets = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
   }
 
   /** The offsets of all partition and subpartition columns. */
@@ -91,9 +91,9 @@ export class PartitionFunction {
   }
 
   #inUtc(row: Row, zone: TimeZone): Row {
-    if (this.#stamps.length === 0) return row;
+    if (this.#timestampOffsets.length === 0) return row;
     const values = row.slice();
-    for (const offset of this.#stamps) {
+    for (const offset of this.#timestampOffsets) {
       const value = values[offset] ?? null;
       if (value !== null) values[offset] = timestampToUtc(value as DateTime, zone);
     }
@@ -119,7 +119,7 @@ export function partitionFunction(table: TableInfo): PartitionFunction {
 
 type Part = PartitionPart & { readonly values?: readonly string[] };
 
-function makeChooser(table: TableInfo, rule: PartitionRule, parts: readonly Part[]): Chooser {
+function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Part[]): PartitionSelector {
   const expression =
     rule.expression === undefined ? undefined : bindPartitionExpression(rule.expression, table.columns);
   const offsets = expression === undefined ? ruleColumns(table, rule) : columnsIn(expression);
@@ -185,7 +185,7 @@ function keyFunction({
   expression,
   offsets,
   types,
-}: Pick<Chooser, 'expression' | 'offsets' | 'types'>): (row: Row) => string {
+}: Pick<PartitionSelector, 'expression' | 'offsets' | 'types'>): (row: Row) => string {
   if (expression !== undefined) {
     const value = valueFunction(expression);
     const type = types[0] as FieldType;
@@ -208,7 +208,9 @@ function keyOfValues(text: string, types: readonly FieldType[]): string {
 
 /** Encodes the values of VALUES LESS THAN. */
 export function boundKey(values: readonly string[], types: readonly FieldType[]): string {
-  return values.map((text, i) => (text === MAXVALUE ? ABOVE_ALL : keyOfValues(text, [types[i] as FieldType]))).join('');
+  return values
+    .map((text, i) => (text === MAXVALUE ? MAXVALUE_KEY : keyOfValues(text, [types[i] as FieldType])))
+    .join('');
 }
 
 const NULL_HASH = -(2n ** 63n);

@@ -6,7 +6,7 @@ import { identityOf, partitionLeaves, type TableInfo, tableRange } from '../../.
 import type { HexRange, RuleGroupJson, RuleJson } from '../../../pd/index.ts';
 import { regionRangeOf } from '../../../tikv-lite/index.ts';
 import type { Policies } from '../catalog/policy-store.ts';
-import { meaningOf } from './policy-rules.ts';
+import { compilePolicy } from './policy-rules.ts';
 
 /** The policy name is stored in the table or partition options, which cluster members of every version preserve. */
 const OPTION = 'placement';
@@ -70,7 +70,7 @@ export function groupOf(table: TableInfo, policies: Policies): RuleGroupJson | u
     const policy = policies.get(name.toLowerCase());
     if (policy === undefined) return [];
     const range = regionRangeOf({ start: tableRange(first).start, end: tableRange(last).end });
-    const { rules: parts, locationLabels } = meaningOf(policy.settings);
+    const { rules: parts, locationLabels } = compilePolicy(policy.settings);
     return parts.map(({ role, count, constraints }, at) => ({
       group_id: groupId,
       id: `table_rule_${first}_${at}`,

@@ -23,15 +23,19 @@ export class PlacementSync implements PlacementHook {
   readonly #catalog: Catalog;
   /** Undefined with a single store, where policies are stored but have no effect. */
   readonly #pd: PdAdmin | undefined;
-  readonly #rounds: PeriodicTask;
+  readonly #reconcileTask: PeriodicTask;
 
   constructor(env: Pick<Env, 'timers'>, catalog: Catalog, pd: PdAdmin | undefined) {
     this.#catalog = catalog;
     this.#pd = pd;
     catalog.placement = this;
-    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: RECONCILE_MS, round: () => this.#reconcile() });
+    this.#reconcileTask = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: RECONCILE_MS,
+      round: () => this.#reconcile(),
+    });
     // Reconcile at startup, because the data may come from a single-store server or a backup.
-    if (pd !== undefined) this.#rounds.startNow();
+    if (pd !== undefined) this.#reconcileTask.startNow();
   }
 
   /** Whether there is a PD that places replicas. */
@@ -90,11 +94,11 @@ export class PlacementSync implements PlacementHook {
       if (!(error instanceof PdError)) throw error;
       throw error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.placementPolicyCheck(error.message);
     }
-    return () => this.#settle(identities);
+    return () => this.#syncTableRules(identities);
   }
 
   /** Updates the rules until they match the latest schema, because another gateway may be changing the same tables. */
-  async #settle(identities: ReadonlySet<number>): Promise<void> {
+  async #syncTableRules(identities: ReadonlySet<number>): Promise<void> {
     try {
       for (let tries = 0; tries < MAX_TRIES; tries++) {
         const snapshot = await this.#catalog.reload();
@@ -142,8 +146,8 @@ export class PlacementSync implements PlacementHook {
   }
 
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#reconcileTask.close();
+    await this.#reconcileTask.untilIdle();
   }
 }
 

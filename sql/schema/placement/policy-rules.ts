@@ -16,7 +16,7 @@ export interface PolicyRule {
   readonly constraints: readonly LabelConstraint[];
 }
 
-export interface PolicyMeaning {
+export interface CompiledPolicy {
   readonly rules: readonly PolicyRule[];
   /** From SURVIVAL_PREFERENCES. If undefined, the cluster's location labels apply. */
   readonly locationLabels: readonly string[] | undefined;
@@ -38,7 +38,7 @@ function refuse(message: string): never {
 }
 
 /** Throws 1105. */
-export function meaningOf(settings: PlacementSettings): PolicyMeaning {
+export function compilePolicy(settings: PlacementSettings): CompiledPolicy {
   const given = settingsText(settings);
   const isByConstraints = BY_CONSTRAINTS.some((name) => settings[name] !== undefined);
   if (isByConstraints && BY_REGION.some((name) => settings[name] !== undefined)) {

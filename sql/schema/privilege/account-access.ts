@@ -13,7 +13,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { Need, RoutineName } from '../../statement/required-privileges.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
-import { checkPrivilege, type Holder, holdsOnRoutine } from './check-privilege.ts';
+import { checkPrivilege, hasRoutinePrivilege, type Principal } from './check-privilege.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { COLUMN_PRIVILEGES, GRANT_OPTION, isStaticPrivilege } from './privilege-names.ts';
 import { EVERYTHING_ON_TABLE, Rights } from './rights.ts';
@@ -39,7 +39,7 @@ export interface SessionAccess extends StatementAccess {
   roleText(): string;
 }
 
-export class AccountAccess implements SessionAccess, Holder {
+export class AccountAccess implements SessionAccess, Principal {
   readonly account: string;
   readonly user: string;
   readonly host: string;
@@ -53,7 +53,7 @@ export class AccountAccess implements SessionAccess, Holder {
   #current: CurrentDatabase | undefined;
   #rights: Rights | undefined;
   #generation: number;
-  #passed = new WeakSet<readonly Need[]>();
+  #passedChecks = new WeakSet<readonly Need[]>();
 
   /** `clientHost` is the client's host as shown in error messages. */
   constructor(store: AccountStore, account: Account, clientHost: string, settings: RoleSettings) {
@@ -69,10 +69,10 @@ export class AccountAccess implements SessionAccess, Holder {
   }
 
   check(needs: readonly Need[]): void {
-    if (this.#generation !== this.#store.generation) this.#forget();
-    if (this.#passed.has(needs)) return;
+    if (this.#generation !== this.#store.generation) this.#clearCache();
+    if (this.#passedChecks.has(needs)) return;
     for (const need of needs) checkPrivilege(need, this, this.#store);
-    this.#passed.add(needs);
+    this.#passedChecks.add(needs);
   }
 
   // ---- roles and databases --------------------------------------------------------------------------------------------
@@ -99,17 +99,17 @@ export class AccountAccess implements SessionAccess, Holder {
     if (missing !== undefined) throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([this.account]));
     this.#roles = roles ?? account?.defaultRoles.filter((role) => granted.includes(role)) ?? [];
     if (account !== undefined) this.#global = globalPrivileges([account]);
-    this.#forget();
+    this.#clearCache();
     if (this.#current !== undefined) this.enter(this.#current.name);
   }
 
   checkDatabase(database: string): void {
-    if (this.#generation !== this.#store.generation) this.#forget();
+    if (this.#generation !== this.#store.generation) this.#clearCache();
     checkPrivilege({ kind: 'presence', database }, this, this.#store);
   }
 
   enter(database: string): void {
-    this.#forget();
+    this.#clearCache();
     this.#current = { name: database, privileges: this.rights.onDatabase(database) };
   }
 
@@ -121,11 +121,11 @@ export class AccountAccess implements SessionAccess, Holder {
     this.#global = new Set([...[...this.#global].filter(isStatic), ...dynamic]);
   }
 
-  #forget(): void {
+  #clearCache(): void {
     if (this.#generation !== this.#store.generation) this.#refreshDynamicPrivileges();
     this.#generation = this.#store.generation;
     this.#rights = undefined;
-    this.#passed = new WeakSet();
+    this.#passedChecks = new WeakSet();
   }
 
   // ---- Holder ---------------------------------------------------------------------------------------------------------
@@ -146,28 +146,28 @@ export class AccountAccess implements SessionAccess, Holder {
 
   // ---- StatementAccess ------------------------------------------------------------------------------------------------
 
-  #newest(): Rights {
-    if (this.#generation !== this.#store.generation) this.#forget();
+  #currentRights(): Rights {
+    if (this.#generation !== this.#store.generation) this.#clearCache();
     return this.rights;
   }
 
   holdsGlobally(...anyOf: readonly string[]): boolean {
-    const { global } = this.#newest();
+    const { global } = this.#currentRights();
     return anyOf.some((name) => global.has(name));
   }
 
   holdsInDatabase(database: string, privilege: string): boolean {
-    return this.#newest().global.has(privilege) || this.inDatabase(database).has(privilege);
+    return this.#currentRights().global.has(privilege) || this.inDatabase(database).has(privilege);
   }
 
   holdsOnRoutine(routine: RoutineName, privilege: string): boolean {
-    this.#newest();
-    return holdsOnRoutine(this, routine, privilege);
+    this.#currentRights();
+    return hasRoutinePrivilege(this, routine, privilege);
   }
 
   seesDatabase(database: string): boolean {
     if (isVisibleToAll(database)) return true;
-    const rights = this.#newest();
+    const rights = this.#currentRights();
     return (
       rights.global.has('SHOW DATABASES') ||
       rights.holdsOnDatabases() ||
@@ -180,17 +180,17 @@ export class AccountAccess implements SessionAccess, Holder {
     return (
       isInformationSchema(database) ||
       isReadableByAll(database, table) ||
-      this.#newest().holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
+      this.#currentRights().holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
     );
   }
 
   tablePrivileges(database: string, table: string): Privileges {
-    return this.#newest().onWholeTable({ database, table, inDatabase: this.inDatabase(database) });
+    return this.#currentRights().onWholeTable({ database, table, inDatabase: this.inDatabase(database) });
   }
 
   columnPrivileges(database: string, table: string, column: string): readonly string[] {
     if (isInformationSchema(database) || isReadableByAll(database, table)) return ['SELECT'];
-    return this.#newest().columnPrivileges(column, { database, table, inDatabase: this.inDatabase(database) });
+    return this.#currentRights().columnPrivileges(column, { database, table, inDatabase: this.inDatabase(database) });
   }
 }
 

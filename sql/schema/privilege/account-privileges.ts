@@ -32,7 +32,7 @@ function changing(
   return names.map((name) => ({ kind: 'account', account: keyOf(name), anyOf: CREATE_USER, orOnSystem, mayBeOwn }));
 }
 
-function dropRoleNeeds({ roles }: RoleStatement): readonly AccountNeed[] {
+function dropRolePrivileges({ roles }: RoleStatement): readonly AccountNeed[] {
   const anyOf = ['CREATE USER', 'DROP ROLE'];
   return roles.map((role) => ({
     kind: 'account',
@@ -44,15 +44,15 @@ function dropRoleNeeds({ roles }: RoleStatement): readonly AccountNeed[] {
 }
 
 /** Only system users change the password, privileges or roles of a system user. */
-function systemUserNeeds(names: readonly AccountName[]): readonly Need[] {
+function systemUserPrivileges(names: readonly AccountName[]): readonly Need[] {
   return names.flatMap((name): readonly Need[] => {
     const account = keyOf(name);
     return account === undefined ? NO_NEEDS : [{ kind: 'system-user', account }];
   });
 }
 
-function roleNeeds(roles: readonly AccountName[], accounts: readonly AccountName[]): readonly Need[] {
-  return [{ kind: 'role-admin', roles: roles.map(keyOf) }, ...systemUserNeeds(accounts)];
+function rolePrivileges(roles: readonly AccountName[], accounts: readonly AccountName[]): readonly Need[] {
+  return [{ kind: 'role-admin', roles: roles.map(keyOf) }, ...systemUserPrivileges(accounts)];
 }
 
 const PROXY: readonly Need[] = [{ kind: 'proxy' }];
@@ -66,7 +66,7 @@ function isSelfService({ users, options, defaultRoles }: Extract<Statement, { ki
 }
 
 /** Dual passwords require a privilege even for one's own account. */
-function secondPasswordNeeds(
+function secondPasswordPrivileges(
   users: readonly { readonly retainCurrent: boolean; readonly discardOld?: boolean }[],
 ): readonly Need[] {
   const hasSecond = users.some(({ retainCurrent, discardOld }) => retainCurrent || discardOld === true);
@@ -86,7 +86,7 @@ export const accountStatementPrivileges = {
   },
   'alter-user': (statement) => [
     ...changing(accountsOf(statement.users), 'UPDATE', isSelfService(statement)),
-    ...secondPasswordNeeds(statement.users),
+    ...secondPasswordPrivileges(statement.users),
   ],
   'drop-user': ({ accounts }) => changing(accounts, 'DELETE'),
   'rename-user': ({ renames }) =>
@@ -95,10 +95,10 @@ export const accountStatementPrivileges = {
       'UPDATE',
     ),
   'create-role': () => [{ kind: 'global', anyOf: ['CREATE USER', 'CREATE ROLE'] }],
-  'drop-role': dropRoleNeeds,
+  'drop-role': dropRolePrivileges,
   'set-password': (statement) => {
     const key = statement.account && keyOf(statement.account);
-    const second = secondPasswordNeeds([statement]);
+    const second = secondPasswordPrivileges([statement]);
     if (key === undefined) return second;
     return [
       { kind: 'self', account: key, otherwise: { kind: 'database', database: 'mysql', privileges: ['UPDATE'] } },
@@ -108,13 +108,19 @@ export const accountStatementPrivileges = {
   },
   'set-role': () => NO_NEEDS,
   'set-default-role': ({ accounts }) => changing(accounts, 'UPDATE', true),
-  grant: (statement, database) => [...grantNeeds(statement, database), ...systemUserNeeds(accountsOf(statement.to))],
+  grant: (statement, database) => [
+    ...privilegesForGrant(statement, database),
+    ...systemUserPrivileges(accountsOf(statement.to)),
+  ],
   revoke: (statement, database) => {
     if (statement.on === undefined) return changing(statement.from, 'UPDATE');
-    return [...grantNeeds({ ...statement, on: statement.on }, database), ...systemUserNeeds(statement.from)];
+    return [
+      ...privilegesForGrant({ ...statement, on: statement.on }, database),
+      ...systemUserPrivileges(statement.from),
+    ];
   },
-  'grant-roles': ({ roles, to }) => roleNeeds(roles, to),
-  'revoke-roles': ({ roles, from }) => roleNeeds(roles, from),
+  'grant-roles': ({ roles, to }) => rolePrivileges(roles, to),
+  'revoke-roles': ({ roles, from }) => rolePrivileges(roles, from),
   'grant-proxy': () => PROXY,
   'revoke-proxy': () => PROXY,
 } satisfies Partial<PrivilegeRules>;
@@ -124,7 +130,7 @@ type Granting = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
 };
 
 /** GRANT and REVOKE require holding each privilege WITH GRANT OPTION. */
-function grantNeeds({ privileges, on }: Granting, database: string | null): readonly Need[] {
+function privilegesForGrant({ privileges, on }: Granting, database: string | null): readonly Need[] {
   const level = levelOf(on, database);
   const { schema } = level;
   const names = new Set<string>([GRANT_OPTION]);
@@ -154,11 +160,11 @@ function grantNeeds({ privileges, on }: Granting, database: string | null): read
     return [...names].reverse().map((privilege) => ({ kind: 'routine', ...routine, privilege }));
   }
   if (on.name === '*') return [{ kind: 'database', database: schema, privileges: [...names], isPattern: true }];
-  return tableGrantNeeds({ database: schema, table: on.name }, [...names], privileges);
+  return privilegesForTableGrant({ database: schema, table: on.name }, [...names], privileges);
 }
 
 /** Requires each privilege on some part of the table first, and then on exactly the table or columns being granted. */
-function tableGrantNeeds(
+function privilegesForTableGrant(
   place: GuardedTable,
   names: readonly string[],
   privileges: readonly Privilege[],

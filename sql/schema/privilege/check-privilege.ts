@@ -4,13 +4,13 @@ import { assertNever } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type {
   AccountNeed,
+  AllGlobalNeed,
+  AnyPrivilegeNeed,
   ColumnNeed,
   DatabaseNeed,
   DefinerNeed,
-  EverywhereNeed,
   GlobalNeed,
   Need,
-  PresenceNeed,
   RoleAdminNeed,
   RoutineName,
   RoutineNeed,
@@ -33,7 +33,7 @@ import { isSystemRole, withInherited } from './roles.ts';
 import { isInformationSchema, isReadableByAll, needsProcess } from './system-tables.ts';
 
 /** The identity whose privileges are checked: a session, or the definer of a view. */
-export interface Holder {
+export interface Principal {
   readonly rights: Rights;
   /** The account. */
   readonly user: string;
@@ -44,7 +44,7 @@ export interface Holder {
   inDatabase(database: string): Privileges;
 }
 
-export function checkPrivilege(need: Need, holder: Holder, store: AccountStore): void {
+export function checkPrivilege(need: Need, holder: Principal, store: AccountStore): void {
   switch (need.kind) {
     case 'global':
       checkGlobal(need, holder);
@@ -106,7 +106,7 @@ function alternatives(names: readonly string[]): string {
 
 const SYSTEM_DATABASE = 'mysql';
 
-function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed, holder: Holder): void {
+function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed, holder: Principal): void {
   const { global } = holder.rights;
   const holds = (name: string): boolean => global.has(name);
   if (isAllOf === true) {
@@ -118,7 +118,7 @@ function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed,
   }
 }
 
-function checkEverywhere({ privileges, isDynamic }: EverywhereNeed, holder: Holder, store: AccountStore): void {
+function checkEverywhere({ privileges, isDynamic }: AllGlobalNeed, holder: Principal, store: AccountStore): void {
   const { global } = holder.rights;
   if (privileges.every((name) => (isDynamic === true ? mayGrant(global, name) : global.has(name)))) return;
   throw isDynamic === true ? sqlErrors.specificAccessDenied(GRANT_OPTION) : accessDenied(holder, store);
@@ -132,11 +132,11 @@ function mayGrant(global: Privileges, dynamic: string): boolean {
 }
 
 /** As at login, the message says whether a password was used. */
-function accessDenied({ user, host, clientHost }: Holder, store: AccountStore): SqlError {
+function accessDenied({ user, host, clientHost }: Principal, store: AccountStore): SqlError {
   return sqlErrors.accessDenied(user, clientHost, (store.get(user, host)?.authentication ?? '') !== '');
 }
 
-function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder: Holder): void {
+function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder: Principal): void {
   const inDatabase = isPattern === true ? holder.rights.onPattern(database) : holder.inDatabase(database);
   const holds = (name: string): boolean => inDatabase.has(name) || holder.rights.global.has(name);
   if (isInformationSchema(database) || !privileges.every(holds)) {
@@ -144,13 +144,13 @@ function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder
   }
 }
 
-function checkPresence({ database }: PresenceNeed, holder: Holder): void {
+function checkPresence({ database }: AnyPrivilegeNeed, holder: Principal): void {
   if (isInformationSchema(database) || holder.rights.holdsOnDatabases()) return;
   if (holder.rights.holdsSomethingIn(database)) return;
   throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
 }
 
-function checkTable(need: TableNeed, holder: Holder): void {
+function checkTable(need: TableNeed, holder: Principal): void {
   const { database, table, privileges, anyOfFor } = need;
   const { rights, user, clientHost } = holder;
   const onlyReads = privileges.length === 1 && privileges[0] === 'SELECT';
@@ -174,7 +174,7 @@ function checkTable(need: TableNeed, holder: Holder): void {
   throw sqlErrors.tableAccessDenied(anyOfFor ?? commandText(missing), user, clientHost, shown);
 }
 
-function checkColumns({ database, table, privilege, columns, isWildcard }: ColumnNeed, holder: Holder): void {
+function checkColumns({ database, table, privilege, columns, isWildcard }: ColumnNeed, holder: Principal): void {
   if (isInformationSchema(database) || (privilege === 'SELECT' && isReadableByAll(database, table))) return;
   const where = { database, table, inDatabase: holder.inDatabase(database) };
   if (holder.rights.missingOnTable([privilege], where, false).length === 0) return;
@@ -192,14 +192,18 @@ function checkColumns({ database, table, privilege, columns, isWildcard }: Colum
   }
 }
 
-export function holdsOnRoutine(holder: Holder, { type, database, name }: RoutineName, privilege: string): boolean {
+export function hasRoutinePrivilege(
+  holder: Principal,
+  { type, database, name }: RoutineName,
+  privilege: string,
+): boolean {
   if (holder.rights.global.has(privilege) || holder.inDatabase(database).has(privilege)) return true;
   return holder.rights.onTable(database, routineObject(type, name))?.privileges.has(privilege) === true;
 }
 
-function checkRoutine(need: RoutineNeed, holder: Holder): void {
+function checkRoutine(need: RoutineNeed, holder: Principal): void {
   const { database, name, privilege, exempt } = need;
-  if (holdsOnRoutine(holder, need, privilege) || exempt === accountName(holder.user, holder.host)) return;
+  if (hasRoutinePrivilege(holder, need, privilege) || exempt === accountName(holder.user, holder.host)) return;
   throw sqlErrors.procAccessDenied(
     commandText([privilege]).toLowerCase(),
     holder.user,
@@ -211,7 +215,7 @@ function checkRoutine(need: RoutineNeed, holder: Holder): void {
 /* ------------------------------------------------------------------ accounts */
 
 /** An account with SYSTEM_USER is changed only by others that have it. */
-function checkSystemUser(account: string | undefined, { rights }: Holder, store: AccountStore): void {
+function checkSystemUser(account: string | undefined, { rights }: Principal, store: AccountStore): void {
   const target = account === undefined ? undefined : store.named(account);
   if (target === undefined || rights.global.has('SYSTEM_USER')) return;
   if (globalPrivileges([target]).has('SYSTEM_USER')) throw sqlErrors.specificAccessDenied('SYSTEM_USER');
@@ -219,7 +223,7 @@ function checkSystemUser(account: string | undefined, { rights }: Holder, store:
 
 function checkAccount(
   { account, anyOf, orOnSystem, mayBeOwn, ifUnlocked }: AccountNeed,
-  holder: Holder,
+  holder: Principal,
   store: AccountStore,
 ): void {
   const isOwn = account === undefined || account === accountName(holder.user, holder.host);
@@ -231,7 +235,7 @@ function checkAccount(
   if (!isOwn) checkSystemUser(account, holder, store);
 }
 
-function checkDefiner({ account }: DefinerNeed, holder: Holder, store: AccountStore): void {
+function checkDefiner({ account }: DefinerNeed, holder: Principal, store: AccountStore): void {
   if (account === accountName(holder.user, holder.host)) return;
   checkGlobal(
     { kind: 'global', anyOf: ['SUPER', 'SET_USER_ID', 'SET_ANY_DEFINER'], named: 'SUPER or SET_USER_ID' },
@@ -242,7 +246,7 @@ function checkDefiner({ account }: DefinerNeed, holder: Holder, store: AccountSt
   checkSystemUser(account, holder, store);
 }
 
-function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Holder, store: AccountStore): void {
+function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Principal, store: AccountStore): void {
   const { global } = holder.rights;
   const own = store.get(holder.user, holder.host)?.roles ?? [];
   const administers = (role: string | undefined): boolean =>
@@ -261,7 +265,7 @@ function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Holder, store: Account
  * Checks a view's query against its definer or the invoker. A failure is reported as an invalid view, so that it
  * reveals nothing about the query.
  */
-function checkView(need: ViewNeed, holder: Holder, store: AccountStore): void {
+function checkView(need: ViewNeed, holder: Principal, store: AccountStore): void {
   const { database, view, definer, needs } = need;
   const inner = definer === undefined ? holder : definerOf(definer, holder, store);
   try {
@@ -272,7 +276,7 @@ function checkView(need: ViewNeed, holder: Holder, store: AccountStore): void {
   if (need.isExplained === true) checkExplained(need, holder, store);
 }
 
-function checkExplained({ database, view, needs }: ViewNeed, holder: Holder, store: AccountStore): void {
+function checkExplained({ database, view, needs }: ViewNeed, holder: Principal, store: AccountStore): void {
   try {
     checkTable({ kind: 'table', database, table: view, privileges: ['SHOW VIEW'] }, holder);
     for (const need of needs) checkPrivilege(need, holder, store);
@@ -283,7 +287,7 @@ function checkExplained({ database, view, needs }: ViewNeed, holder: Holder, sto
 
 const NO_SUCH_DEFINER = 1449;
 
-function definerOf(definer: string, invoker: Holder, store: AccountStore): Holder {
+function definerOf(definer: string, invoker: Principal, store: AccountStore): Principal {
   const account = store.named(definer);
   if (account === undefined) {
     const { global } = invoker.rights;
@@ -292,11 +296,11 @@ function definerOf(definer: string, invoker: Holder, store: AccountStore): Holde
     }
     throw sqlErrors.noSuchDefiner(...splitAccountName(definer));
   }
-  return holderFor(account, store);
+  return principalFor(account, store);
 }
 
 /** Returns the account's privileges with the roles that a login would activate. */
-function holderFor(account: Account, store: AccountStore): Holder {
+function principalFor(account: Account, store: AccountStore): Principal {
   const granted = account.roles.map(({ role }) => role);
   const roles = withInherited(
     store,

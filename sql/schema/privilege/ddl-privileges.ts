@@ -49,25 +49,25 @@ function references(
 }
 
 /** Returns the privileges for a rename. `source` holds those required on the old name. */
-function moving(source: readonly Need[], to: TableName, database: string | null): readonly Need[] {
+function renamePrivileges(source: readonly Need[], to: TableName, database: string | null): readonly Need[] {
   return [...source, ...eachTable([to], database, 'INSERT', 'CREATE')];
 }
 
-const EXCHANGING = ['INSERT', 'CREATE', 'DROP', 'ALTER'];
+const EXCHANGE_PRIVILEGES = ['INSERT', 'CREATE', 'DROP', 'ALTER'];
 
 /** Actions that need more than ALTER on the table. */
-function actionNeeds(table: TableName, action: AlterTableAction, database: string | null): readonly Need[] {
+function alterActionPrivileges(table: TableName, action: AlterTableAction, database: string | null): readonly Need[] {
   switch (action.kind) {
     case 'rename-table':
-      return moving(eachVisibleTable([table], database, 'DROP', 'ALTER'), action.to, database);
+      return renamePrivileges(eachVisibleTable([table], database, 'DROP', 'ALTER'), action.to, database);
     case 'drop-partition':
       return eachVisibleTable([table], database, 'DROP', 'ALTER');
     case 'truncate-partition':
       return eachVisibleTable([table], database, 'DROP');
     case 'exchange-partition':
       return [
-        ...eachVisibleTable([table], database, ...EXCHANGING),
-        ...eachTable([action.table], database, ...EXCHANGING),
+        ...eachVisibleTable([table], database, ...EXCHANGE_PRIVILEGES),
+        ...eachTable([action.table], database, ...EXCHANGE_PRIVILEGES),
       ];
     default:
       return NO_NEEDS;
@@ -92,7 +92,10 @@ function onEvent({ schema }: TableName, database: string | null): readonly Need[
 }
 
 /** The table of a trigger is looked up in the trigger's database, not in the current one. */
-function createProgramNeeds({ name, definition, definer }: CreateProgram, database: string | null): readonly Need[] {
+function createProgramPrivileges(
+  { name, definition, definer }: CreateProgram,
+  database: string | null,
+): readonly Need[] {
   const home = databaseAt(name.schema, database);
   const own =
     definition.kind === 'trigger'
@@ -101,8 +104,8 @@ function createProgramNeeds({ name, definition, definer }: CreateProgram, databa
   return [...own, ...definerPrivileges(definer)];
 }
 
-/** The privileges for an existing routine depend on the catalog. See `catalogNeeds`. */
-function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
+/** The privileges for an existing routine depend on the catalog. See `catalogPrivileges`. */
+function alterProgramPrivileges({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
   if (!('kind' in changes)) return NO_NEEDS;
   const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
   return [...definerPrivileges(definer), ...names.flatMap((each) => onEvent(each, database))];
@@ -128,7 +131,7 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
   'alter-table': (statement, database) => {
     const { table, actions } = statement;
     const more = [
-      ...actions.flatMap((action) => actionNeeds(table, action, database)),
+      ...actions.flatMap((action) => alterActionPrivileges(table, action, database)),
       ...addedReferences(statement, database),
     ];
     const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
@@ -137,7 +140,7 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
   'drop-table': ({ temporary, tables }, database) =>
     temporary ? NO_NEEDS : eachVisibleTable(tables, database, 'DROP'),
   'rename-table': ({ renames }, database) =>
-    renames.flatMap(({ from, to }) => moving(eachTable([from], database, 'DROP', 'ALTER'), to, database)),
+    renames.flatMap(({ from, to }) => renamePrivileges(eachTable([from], database, 'DROP', 'ALTER'), to, database)),
   'truncate-table': ({ table }, database) => eachVisibleTable([table], database, 'DROP'),
   /** FLASHBACK reveals all rows under the new name. It checks the privileges for views and programs when it finds them. */
   'flashback-table': (statement, database) => [
@@ -160,9 +163,9 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
     ];
   },
   'drop-view': ({ views }, database) => eachTable(views, database, 'DROP'),
-  'create-program': createProgramNeeds,
-  'alter-program': alterProgramNeeds,
-  /** For routines and triggers see `catalogNeeds`. */
+  'create-program': createProgramPrivileges,
+  'alter-program': alterProgramPrivileges,
+  /** For routines and triggers see `catalogPrivileges`. */
   'drop-program': ({ type, name }, database) => (type === 'event' ? onEvent(name, database) : NO_NEEDS),
   sequence: ({ action, names }, database) =>
     eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),

@@ -197,14 +197,14 @@ function privilegeText(grant: Grant, known: readonly string[]): string {
 }
 
 /** Sorts plain names before patterns, and then alphabetically. */
-function byPlace(left: Grant, right: Grant): number {
+function compareByObject(left: Grant, right: Grant): number {
   const key = ({ schema, object }: Grant): string =>
     `${object === '*' && /[%_]/.test(schema) ? 1 : 0}${schema}\0${object}`;
   return key(left) < key(right) ? -1 : 1;
 }
 
 /** Merges the grants of several accounts by level. */
-function addedUp(accounts: readonly Account[]): readonly Grant[] {
+function mergedGrants(accounts: readonly Account[]): readonly Grant[] {
   const byPlace = new Map<string, Grant>();
   for (const grant of accounts.flatMap(({ grants }) => grants)) {
     const place = `${grant.schema}\0${grant.object}`;
@@ -238,7 +238,7 @@ export function grantTexts(
   using: readonly Account[] = [],
   listed = DYNAMIC_PRIVILEGES,
 ): readonly string[] {
-  const grants = using.length === 0 ? account.grants : addedUp([account, ...using]);
+  const grants = using.length === 0 ? account.grants : mergedGrants([account, ...using]);
   const to = quoteAccount(account);
   const row = (what: string, grant: Grant): string =>
     `GRANT ${what} ON ${objectText(grant)} TO ${to}${grant.grantOption ? ' WITH GRANT OPTION' : ''}`;
@@ -253,7 +253,7 @@ export function grantTexts(
       if (names.length > 0) rows.push(row(names.join(','), { ...global, grantOption }));
     }
   }
-  const others = grants.filter(({ schema }) => schema !== '*').sort(byPlace);
+  const others = grants.filter(({ schema }) => schema !== '*').sort(compareByObject);
   for (const isOnDatabase of [true, false]) {
     for (const grant of others) {
       if ((grant.object === '*') === isOnDatabase) rows.push(row(privilegeText(grant, DATABASE_PRIVILEGES), grant));

@@ -151,13 +151,13 @@ export function isForeignPrivilege(name: string): boolean {
 }
 
 /** The order of privileges in error messages. GRANT OPTION comes between FILE and REFERENCES, and is shown as GRANT. */
-const IN_MESSAGES: readonly string[] = GLOBAL_PRIVILEGES.flatMap((name) =>
+const ERROR_MESSAGE_ORDER: readonly string[] = GLOBAL_PRIVILEGES.flatMap((name) =>
   name === 'REFERENCES' ? [GRANT_OPTION, name] : [name],
 );
 
 /** Formats the command list of error 1142. */
 export function commandText(privileges: readonly string[]): string {
-  const sorted = IN_MESSAGES.filter((name) => privileges.includes(name));
+  const sorted = ERROR_MESSAGE_ORDER.filter((name) => privileges.includes(name));
   return sorted.map((name) => (name === GRANT_OPTION ? 'GRANT' : name)).join(', ');
 }
 

@@ -20,7 +20,7 @@ export function requiredPrivileges(
   catalog: CatalogSnapshot,
 ): readonly Need[] {
   const needs = statementPrivileges(statement, database).filter((need) => !isWaived(need, catalog));
-  return [...needs, ...catalogNeeds(statement, database, catalog.stored)];
+  return [...needs, ...catalogPrivileges(statement, database, catalog.stored)];
 }
 
 function isWaived(need: Need, catalog: CatalogSnapshot): boolean {
@@ -30,7 +30,7 @@ function isWaived(need: Need, catalog: CatalogSnapshot): boolean {
 }
 
 /** Returns the required privileges that depend on a stored object: on its definer, or on the table of a trigger. */
-function catalogNeeds(statement: Statement, database: string | null, catalog: CatalogSnapshot): readonly Need[] {
+function catalogPrivileges(statement: Statement, database: string | null, catalog: CatalogSnapshot): readonly Need[] {
   switch (statement.kind) {
     case 'call': {
       const { database: home, table: name } = tableAt(statement.procedure, database);
@@ -39,40 +39,40 @@ function catalogNeeds(statement: Statement, database: string | null, catalog: Ca
     }
     case 'alter-program':
     case 'drop-program':
-      return changeNeeds(statement.type, statement.name, database, catalog);
+      return changePrivileges(statement.type, statement.name, database, catalog);
     case 'drop-view':
       return statement.views.flatMap((name) => {
         const place = tableAt(name, database);
-        return ownerNeeds(catalog.table(place.database, place.table)?.view?.definer);
+        return ownerPrivileges(catalog.table(place.database, place.table)?.view?.definer);
       });
     case 'show':
       if (statement.what.kind !== 'create trigger') return NO_NEEDS;
-      return triggerNeeds(statement.what.name, database, catalog).map((need) => ({ ...need, hidesTable: true }));
+      return triggerPrivileges(statement.what.name, database, catalog).map((need) => ({ ...need, hidesTable: true }));
     default:
       return NO_NEEDS;
   }
 }
 
-function changeNeeds(
+function changePrivileges(
   type: ProgramKind,
   named: TableName,
   current: string | null,
   catalog: CatalogSnapshot,
 ): readonly Need[] {
-  if (type === 'trigger') return triggerNeeds(named, current, catalog);
+  if (type === 'trigger') return triggerPrivileges(named, current, catalog);
   const { database, table: name } = tableAt(named, current);
   const program = catalog.program(type, database, name);
-  const owner = ownerNeeds(program?.definer);
+  const owner = ownerPrivileges(program?.definer);
   return type === 'event' ? owner : [routinePrivilege({ type, database, name }, 'ALTER ROUTINE', program), ...owner];
 }
 
 /** Only system users change the objects of a system user. */
-function ownerNeeds(definer: string | undefined): readonly Need[] {
+function ownerPrivileges(definer: string | undefined): readonly Need[] {
   return definer === undefined ? NO_NEEDS : [{ kind: 'system-user', account: definer }];
 }
 
 /** There are none for a trigger that does not exist, which the statement reports itself. */
-function triggerNeeds(named: TableName, current: string | null, catalog: CatalogSnapshot): readonly TableNeed[] {
+function triggerPrivileges(named: TableName, current: string | null, catalog: CatalogSnapshot): readonly TableNeed[] {
   const { database, table: name } = tableAt(named, current);
   const trigger = catalog.program('trigger', database, name)?.trigger;
   if (trigger === undefined) return [];

@@ -31,7 +31,7 @@ export interface TablePlace {
   readonly inDatabase: Privileges;
 }
 
-export interface RightsOf {
+export interface RightsSource {
   /**
    * The accounts that match the client, starting with the one it logged in as. For a database or table, the first
    * matching grant among them applies. With active roles, only the login account is included.
@@ -47,13 +47,13 @@ export class Rights {
   readonly global: Privileges;
   /** The global privileges cover every table, so table and column grants need not be checked. */
   readonly #isAllOnTables: boolean;
-  readonly #of: RightsOf;
+  readonly #source: RightsSource;
   readonly #databases = new LruCache<string, Privileges>(MAX_CACHED);
   /** False stands for a table without grants. */
   readonly #tables = new LruCache<string, TableGrants | false>(MAX_CACHED);
 
-  constructor(of: RightsOf) {
-    this.#of = of;
+  constructor(of: RightsSource) {
+    this.#source = of;
     const own = of.global ?? globalPrivileges(of.own.slice(0, 1));
     this.global = of.roles.length === 0 ? own : new Set([...own, ...globalPrivileges(of.roles)]);
     this.#isAllOnTables = ALL_ON_TABLE.every((name) => this.global.has(name));
@@ -75,8 +75,8 @@ export class Rights {
   }
 
   #granted(name: string, matches: typeof databaseMatches): Privileges {
-    const own = this.#of.own.map((account) => databasePrivileges([account], name, matches));
-    const roles = databasePrivileges(this.#of.roles, name, matches);
+    const own = this.#source.own.map((account) => databasePrivileges([account], name, matches));
+    const roles = databasePrivileges(this.#source.roles, name, matches);
     return new Set([...(own.find(({ size }) => size > 0) ?? NO_PRIVILEGES), ...roles]);
   }
 
@@ -85,8 +85,8 @@ export class Rights {
     const key = `${database}\0${table}`;
     let found = this.#tables.entries.get(key);
     if (found === undefined) {
-      const own = this.#of.own.find((account) => tableGrants([account], database, table) !== undefined);
-      const from = own === undefined ? this.#of.roles : [own, ...this.#of.roles];
+      const own = this.#source.own.find((account) => tableGrants([account], database, table) !== undefined);
+      const from = own === undefined ? this.#source.roles : [own, ...this.#source.roles];
       found = tableGrants(from, database, table) ?? false;
       this.#tables.set(key, found);
     }
@@ -100,7 +100,7 @@ export class Rights {
 
   /** Returns whether any privilege is held on the database or on a table in it. */
   holdsSomethingIn(database: string): boolean {
-    const { own, roles } = this.#of;
+    const { own, roles } = this.#source;
     return this.onDatabase(database).size > 0 || hasTableGrants([...own, ...roles], database);
   }
 

@@ -26,7 +26,7 @@ const MANDATORY_ROLES: GlobalNeed = {
 };
 
 /** Restricted session variables, which affect the binlog, replication or the server's memory. */
-const GUARDED: ReadonlyMap<string, Need> = new Map(
+const RESTRICTED_VARIABLES: ReadonlyMap<string, Need> = new Map(
   Object.entries({
     binlog_direct_non_transactional_updates: ADMINISTRATOR,
     binlog_format: ADMINISTRATOR,
@@ -61,7 +61,7 @@ export function setStatementPrivileges({ assignments }: Pick<SetStatement, 'assi
     const name = assignment.name.toLowerCase();
     if (scope === 'persist_only') needs.push(PERSIST_ONLY);
     else if (scope === 'global' || scope === 'persist') needs.push(VARIABLES);
-    else needs.push(...(GUARDED.has(name) ? [GUARDED.get(name) as Need] : NO_NEEDS));
+    else needs.push(...(RESTRICTED_VARIABLES.has(name) ? [RESTRICTED_VARIABLES.get(name) as Need] : NO_NEEDS));
     if (name === 'mandatory_roles') needs.push(MANDATORY_ROLES);
   }
   return needs;

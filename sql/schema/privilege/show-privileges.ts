@@ -114,7 +114,7 @@ export function showStatementPrivileges(
     case 'create event':
       return eventsOf(databaseAt(what.name.schema, database));
     case 'create trigger':
-      // The catalog knows the trigger's table: see `catalogNeeds`.
+      // The catalog knows the trigger's table: see `catalogPrivileges`.
       return NO_NEEDS;
     case 'grants':
       return ofAccount(what.account, { kind: 'table', database: 'mysql', table: 'user', privileges: ['SELECT'] });

@@ -25,9 +25,9 @@ import { showStatementPrivileges } from './show-privileges.ts';
 type Kind = Statement['kind'];
 type Of<K extends Kind> = Extract<Statement, { readonly kind: K }>;
 
-const anybody = (): readonly Need[] => NO_NEEDS;
+const noPrivileges = (): readonly Need[] => NO_NEEDS;
 
-function globally(...anyOf: readonly string[]): () => readonly GlobalNeed[] {
+function requiresGlobal(...anyOf: readonly string[]): () => readonly GlobalNeed[] {
   const needs: readonly GlobalNeed[] = [{ kind: 'global', anyOf }];
   return () => needs;
 }
@@ -41,9 +41,9 @@ const RESOURCE_GROUP: Need = {
   named: 'RESOURCE_GROUP_ADMIN OR RESOURCE_GROUP_USER',
 };
 
-const BACKUP_NEEDS: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
+const BACKUP_PRIVILEGES: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
 /** The privileges for views, stored programs and foreign keys are checked when the backup's contents are known. */
-function restoreNeeds({ databases, tables }: StatementOf<'backup'>, database: string | null): readonly Need[] {
+function restorePrivileges({ databases, tables }: StatementOf<'backup'>, database: string | null): readonly Need[] {
   const privileges = ['CREATE', 'INSERT'];
   const created = tables.map(({ name, as = name }) => ({ ...as, schema: as.schema ?? name.schema }));
   return [
@@ -63,17 +63,17 @@ const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
   ['optimizer_costs', 'FLUSH_OPTIMIZER_COSTS'],
 ]);
 
-function flushNeeds({ targets, tables, lock }: Of<'flush'>, database: string | null): readonly Need[] {
+function flushPrivileges({ targets, tables, lock }: Of<'flush'>, database: string | null): readonly Need[] {
   const needs = targets.map((target): Need => {
     if (target === 'privileges') return { kind: 'global', anyOf: ['RELOAD', 'FLUSH_PRIVILEGES'], named: 'RELOAD' };
     const own = FLUSH_PRIVILEGES.get(target);
     return { kind: 'global', anyOf: own === undefined ? ['RELOAD'] : ['RELOAD', own] };
   });
   if (lock === undefined) return needs;
-  return [...needs, ...lockNeeds(tables, database)];
+  return [...needs, ...lockPrivileges(tables, database)];
 }
 
-function lockNeeds(tables: readonly TableName[], database: string | null): readonly Need[] {
+function lockPrivileges(tables: readonly TableName[], database: string | null): readonly Need[] {
   return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly Need[] => [
     { kind: 'database', database: need.database, privileges: ['LOCK TABLES'], waivedByTemporary: need.table },
     need,
@@ -81,7 +81,7 @@ function lockNeeds(tables: readonly TableName[], database: string | null): reado
 }
 
 /** One entry per kind: a statement without one does not compile. */
-const NEEDS: PrivilegeRules = {
+const PRIVILEGE_RULES: PrivilegeRules = {
   // Queries and DML
   query: queryPrivileges,
   insert: insertPrivileges,
@@ -113,71 +113,72 @@ const NEEDS: PrivilegeRules = {
     return eachVisibleTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
   },
   'analyze-table': ({ tables }, database) => eachVisibleTable(tables, database, 'SELECT', 'INSERT'),
-  flush: flushNeeds,
+  flush: flushPrivileges,
   reset: ({ target }) => (target.startsWith('persist') ? [VARIABLES] : [{ kind: 'global', anyOf: ['RELOAD'] }]),
-  'purge-binary-logs': globally('SUPER', 'BINLOG_ADMIN'),
+  'purge-binary-logs': requiresGlobal('SUPER', 'BINLOG_ADMIN'),
   /** With REPLICATION_APPLIER alone, each event also needs the privilege for its change. */
-  binlog: globally('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
+  binlog: requiresGlobal('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
   replication: ({ command }) => [
     { kind: 'global', anyOf: command.action === 'reset' ? ['RELOAD'] : ['SUPER', 'REPLICATION_SLAVE_ADMIN'] },
   ],
   /** RESTORE also restores accounts, so it requires SUPER. */
-  backup: (statement, database) => (statement.action === 'restore' ? restoreNeeds(statement, database) : BACKUP_NEEDS),
+  backup: (statement, database) =>
+    statement.action === 'restore' ? restorePrivileges(statement, database) : BACKUP_PRIVILEGES,
   split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
-  admin: globally('SUPER'),
-  binding: globally('SUPER'),
+  admin: requiresGlobal('SUPER'),
+  binding: requiresGlobal('SUPER'),
   'set-resource-group': () => [RESOURCE_GROUP],
-  'resource-group': globally('RESOURCE_GROUP_ADMIN'),
-  'query-watch': globally('RESOURCE_GROUP_ADMIN'),
+  'resource-group': requiresGlobal('RESOURCE_GROUP_ADMIN'),
+  'query-watch': requiresGlobal('RESOURCE_GROUP_ADMIN'),
   /** The rest are refused as not supported. */
   other: (statement) => (reloadsTls(statement) ? [{ kind: 'global', anyOf: ['CONNECTION_ADMIN'] }] : NO_NEEDS),
   // Locks
   'lock-tables': ({ tables }, database) =>
-    lockNeeds(
+    lockPrivileges(
       tables.map(({ table }) => table),
       database,
     ),
-  'unlock-tables': anybody,
-  'placement-policy': globally('SUPER'),
-  'set-config': globally('SUPER'),
-  'lock-instance': globally('BACKUP_ADMIN'),
-  'unlock-instance': globally('BACKUP_ADMIN'),
+  'unlock-tables': noPrivileges,
+  'placement-policy': requiresGlobal('SUPER'),
+  'set-config': requiresGlobal('SUPER'),
+  'lock-instance': requiresGlobal('BACKUP_ADMIN'),
+  'unlock-instance': requiresGlobal('BACKUP_ADMIN'),
   // Information
   show: showStatementPrivileges,
   'describe-table': ({ table }, database) =>
     showStatementPrivileges({ what: { kind: 'columns', full: false, extended: false, table } }, database),
-  help: anybody,
-  comment: anybody,
-  'get-diagnostics': anybody,
+  help: noPrivileges,
+  comment: noPrivileges,
+  'get-diagnostics': noPrivileges,
   // Session state
   set: setStatementPrivileges,
   'set-transaction': ({ scope }) => (scope === 'global' ? [VARIABLES] : NO_NEEDS),
   /** The session checks USE itself, because it captures the database's privileges. */
-  use: anybody,
+  use: noPrivileges,
   /** Its expressions are checked when they are planned, like those of SET and KILL. */
-  do: anybody,
-  /** See `catalogNeeds`. The arguments are checked when they are planned. */
-  call: anybody,
-  prepare: anybody,
-  execute: anybody,
-  deallocate: anybody,
-  signal: anybody,
-  resignal: anybody,
+  do: noPrivileges,
+  /** See `catalogPrivileges`. The arguments are checked when they are planned. */
+  call: noPrivileges,
+  prepare: noPrivileges,
+  execute: noPrivileges,
+  deallocate: noPrivileges,
+  signal: noPrivileges,
+  resignal: noPrivileges,
   /** The check depends on the owner of the target connection, so it is made at execution. */
-  kill: anybody,
-  'start-transaction': anybody,
-  commit: anybody,
-  rollback: anybody,
-  savepoint: anybody,
-  'rollback-to-savepoint': anybody,
-  'release-savepoint': anybody,
+  kill: noPrivileges,
+  'start-transaction': noPrivileges,
+  commit: noPrivileges,
+  rollback: noPrivileges,
+  savepoint: noPrivileges,
+  'rollback-to-savepoint': noPrivileges,
+  'release-savepoint': noPrivileges,
   xa: ({ action }) => (action === 'recover' ? [XA_RECOVER] : NO_NEEDS),
 };
 
 export function statementPrivileges(statement: Statement, database: string | null): readonly Need[] {
-  const needs = NEEDS[statement.kind] as (statement: Statement, database: string | null) => readonly Need[];
+  const needs = PRIVILEGE_RULES[statement.kind] as (statement: Statement, database: string | null) => readonly Need[];
   return needs(statement, database);
 }
 
 /** All statement kinds, so that a test can verify that it covers each one. */
-export const STATEMENT_KINDS = Object.keys(NEEDS) as readonly Kind[];
+export const STATEMENT_KINDS = Object.keys(PRIVILEGE_RULES) as readonly Kind[];

@@ -7,7 +7,7 @@ import type { Distribution, FrequentValue } from './distribution.ts';
 const MAX_FREQUENT = 100;
 const BUCKETS = 100;
 /** A value counts as frequent if it occurs at least this many times as often as the average value. */
-const FREQUENT = 1.25;
+const FREQUENT_VALUE_RATIO = 1.25;
 /** A value with fewer rows in a partial sample does not count as frequent. */
 const MIN_SAMPLED_ROWS = 4;
 /** Nor does one in fewer pages. It may be as common as its neighbors, whose pages were not sampled. */
@@ -48,7 +48,7 @@ function mostFrequent(
   distinct: number,
 ): ReadonlySet<string> {
   const average = (rows - nulls) / Math.max(1, distinct);
-  const least = Math.max(average * FREQUENT, fraction >= 1 ? 2 : MIN_SAMPLED_ROWS);
+  const least = Math.max(average * FREQUENT_VALUE_RATIO, fraction >= 1 ? 2 : MIN_SAMPLED_ROWS);
   const candidates = values
     .filter(([key, count]) => count >= least && (fraction >= 1 || counter.pagesOf(key) >= MIN_SAMPLED_PAGES))
     .sort(([, left], [, right]) => right - left);

@@ -15,7 +15,7 @@ import {
 } from './table-estimates.ts';
 import { placeOf, valueKey } from './value-keys.ts';
 
-function forgetful(known: PlanValues): PlanValues {
+function withoutTracking(known: PlanValues): PlanValues {
   return { ...constantsOnly, valueOf: (expression) => known.valueOf(expression) };
 }
 
@@ -25,7 +25,7 @@ const SMALL_TABLE = 1_000;
 /** Above this ratio of distinct values to rows, the distinct count is assumed to grow with the table. */
 const GROWING_SHARE = 0.1;
 /** Columns count as correlated if they have this many times fewer combinations than independent columns would. */
-const DEPENDENT = 3;
+const CORRELATION_RATIO = 3;
 
 export class CollectedEstimates implements TableEstimates {
   readonly rows: number;
@@ -33,13 +33,13 @@ export class CollectedEstimates implements TableEstimates {
   readonly isCollected = true;
   readonly #table: TableInfo;
   readonly #collected: CollectedTable;
-  readonly #known: PlanValues;
+  readonly #planValues: PlanValues;
   readonly #columns = new Map<number, ColumnEstimates>();
 
   constructor(table: TableInfo, collected: CollectedTable, rows: number, known: PlanValues) {
     this.#table = table;
     this.#collected = collected;
-    this.#known = known;
+    this.#planValues = known;
     this.rows = rows;
     this.rowBytes = collected.rowBytes;
   }
@@ -59,21 +59,21 @@ export class CollectedEstimates implements TableEstimates {
     if (type === undefined) return new UniqueNumber(rows);
     const distribution = distributionOf(this.#collected, this.#table, offset);
     if (distribution === undefined) return new DefaultEstimates(rows).column();
-    const known = this.#isLittleChoice(offset) ? forgetful(this.#known) : this.#known;
-    return new CollectedColumn(type, distribution, this.#grown(distribution.distinct), rows, known);
+    const known = this.#cannotAffectPlan(offset) ? withoutTracking(this.#planValues) : this.#planValues;
+    return new CollectedColumn(type, distribution, this.#scaleDistinct(distribution.distinct), rows, known);
   }
 
   /**
    * Returns true if the values cannot affect the access path: the table is small, or the column leads the clustered
    * key.
    */
-  #isLittleChoice(offset: number): boolean {
+  #cannotAffectPlan(offset: number): boolean {
     const { pkIsHandle, isCommonHandle, indexes } = this.#table;
     const leading = indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset;
     return this.rows < SMALL_TABLE || ((pkIsHandle || isCommonHandle) && leading === offset);
   }
 
-  #grown(distinct: number): number {
+  #scaleDistinct(distinct: number): number {
     const { rows } = this.#collected;
     const now = distinct > rows * GROWING_SHARE ? (distinct * this.rows) / Math.max(1, rows) : distinct;
     return Math.min(now, this.rows);
@@ -110,17 +110,17 @@ export class CollectedEstimates implements TableEstimates {
       while (length < index.columns.length && wanted.has(index.columns[length] as number)) length++;
       if (length < 2 || length <= (best?.columns.size ?? 0)) continue;
       const columns = new Set(index.columns.slice(0, length).map((id) => wanted.get(id) as number));
-      best = { columns, distinct: this.#grown(index.distinct[length - 1] as number) };
+      best = { columns, distinct: this.#scaleDistinct(index.distinct[length - 1] as number) };
     }
     return best;
   }
 
   isFalse(condition: Expression): boolean {
-    return this.#known.isFalse(condition);
+    return this.#planValues.isFalse(condition);
   }
 
   rowsOfLimit(values: readonly Expression[]): number | undefined {
-    return sumOfCounts(this.#known, values);
+    return sumOfCounts(this.#planValues, values);
   }
 
   rowsInKey(offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
@@ -131,11 +131,11 @@ export class CollectedEstimates implements TableEstimates {
       const point = points[i] as KeyRangeSpec['points'][number];
       const column = this.column(offsets[i] as number);
       let own = column.rowsIn(point.values) / this.rows;
-      if (point.nullSafe && point.values.some((value) => this.#known.valueOf(value) === null))
+      if (point.nullSafe && point.values.some((value) => this.#planValues.valueOf(value) === null))
         own += column.nullRows / this.rows;
       const together = i === 0 ? column.distinct : this.#measured(offsets.slice(0, i + 1))?.distinct;
       const given = together === undefined ? 0 : before / Math.max(1, together);
-      const isDependent = i > 0 && given * Math.max(1, column.distinct) > DEPENDENT;
+      const isDependent = i > 0 && given * Math.max(1, column.distinct) > CORRELATION_RATIO;
       share *= isDependent ? Math.min(1, Math.max(own, given * point.values.length)) : Math.min(1, own);
       before = together ?? before * Math.max(1, column.distinct);
     }
@@ -163,12 +163,12 @@ class UniqueNumber implements ColumnEstimates {
   }
 
   rowsLike(): number {
-    return this.distinct * LIKE;
+    return this.distinct * LIKE_SELECTIVITY;
   }
 }
 
-const UNEVEN = 4;
-const LIKE = 0.1;
+const SKEW_RATIO = 4;
+const LIKE_SELECTIVITY = 0.1;
 const WILDCARD = /[%_\\]/;
 /** Sorts after every letter in all collations. */
 const LAST_CHARACTER = '\u{10ffff}';
@@ -182,13 +182,13 @@ class CollectedColumn implements ColumnEstimates {
   readonly #type: FieldType;
   readonly #distribution: Distribution;
   readonly #rows: number;
-  readonly #known: PlanValues;
+  readonly #planValues: PlanValues;
 
   constructor(type: FieldType, distribution: Distribution, distinct: number, rows: number, known: PlanValues) {
     this.#type = type;
     this.#distribution = distribution;
     this.#rows = rows;
-    this.#known = known;
+    this.#planValues = known;
     this.distinct = distinct;
     this.nullRows = distribution.nullShare * rows;
   }
@@ -199,7 +199,7 @@ class CollectedColumn implements ColumnEstimates {
   }
 
   #rowsEqual(expression: Expression): number {
-    const value = this.#known.valueOf(expression);
+    const value = this.#planValues.valueOf(expression);
     const distribution = this.#distribution;
     if (value === null) return 0;
     const place = value === undefined ? undefined : placeOf(value, expression.type, this.#type);
@@ -210,7 +210,7 @@ class CollectedColumn implements ColumnEstimates {
 
   rowsIn(values: readonly Expression[]): number {
     const rows = this.#rowsIn(values);
-    if (this.#isUneven()) this.#known.remember(values, rows, () => this.#rowsIn(values));
+    if (this.#isSkewed()) this.#planValues.remember(values, rows, () => this.#rowsIn(values));
     return rows;
   }
 
@@ -223,15 +223,17 @@ class CollectedColumn implements ColumnEstimates {
   }
 
   /** Returns true if the distribution is skewed. */
-  #isUneven(): boolean {
+  #isSkewed(): boolean {
     const average = averageShare(this.#distribution);
-    return this.#distribution.frequent.some(({ share }) => share > average * UNEVEN || share < average / UNEVEN);
+    return this.#distribution.frequent.some(
+      ({ share }) => share > average * SKEW_RATIO || share < average / SKEW_RATIO,
+    );
   }
 
   rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
     const rows = this.#rowsBetween(low, high);
     const values = [low, high].flatMap((bound) => (bound === undefined ? [] : [bound.value]));
-    this.#known.remember(values, rows, () => this.#rowsBetween(low, high));
+    this.#planValues.remember(values, rows, () => this.#rowsBetween(low, high));
     return rows;
   }
 
@@ -249,7 +251,7 @@ class CollectedColumn implements ColumnEstimates {
 
   rowsLike(pattern: Expression): number {
     const rows = this.#rowsLike(pattern);
-    this.#known.remember([pattern], rows, () => this.#rowsLike(pattern));
+    this.#planValues.remember([pattern], rows, () => this.#rowsLike(pattern));
     return rows;
   }
 
@@ -257,14 +259,14 @@ class CollectedColumn implements ColumnEstimates {
    * Treats LIKE 'a%' as a range and a pattern without wildcards as an equality. Other patterns get a fixed selectivity.
    */
   #rowsLike(pattern: Expression): number {
-    const text = this.#known.valueOf(pattern);
+    const text = this.#planValues.valueOf(pattern);
     if (text === null) return 0;
     const at = typeof text === 'string' ? text.search(WILDCARD) : 0;
     if (at < 0) return this.#rowsEqual(pattern);
-    if (at === 0 || typeof text !== 'string' || this.#type.class !== 'string') return this.#rows * LIKE;
+    if (at === 0 || typeof text !== 'string' || this.#type.class !== 'string') return this.#rows * LIKE_SELECTIVITY;
     const start = text.slice(0, at);
     const [low, high] = [start, start + LAST_CHARACTER].map((value) => valueKey(value, this.#type));
-    if (low === undefined || high === undefined) return this.#rows * LIKE;
+    if (low === undefined || high === undefined) return this.#rows * LIKE_SELECTIVITY;
     return this.#rows * shareBetween(this.#distribution, { key: low, behind: false }, { key: high, behind: true });
   }
 
@@ -284,7 +286,7 @@ class CollectedColumn implements ColumnEstimates {
 
   /** Returns undefined if the bound excludes no value. */
   #limit({ value, open }: ValueBound, side: 'low' | 'high'): KeyLimit | 'unknown' | 'none' | undefined {
-    const known = this.#known.valueOf(value);
+    const known = this.#planValues.valueOf(value);
     if (known === undefined) return 'unknown';
     if (known === null) return 'none';
     const place = placeOf(known, value.type, this.#type);

@@ -11,27 +11,27 @@ import {
   type ValueBound,
 } from './table-estimates.ts';
 
-const EQUAL = 0.05;
-const MOST_EQUAL = 0.5;
-const HALF_OPEN = 0.33;
-const BETWEEN = 0.1;
+const EQUAL_SELECTIVITY = 0.05;
+const MAX_EQUAL_SELECTIVITY = 0.5;
+const HALF_OPEN_SELECTIVITY = 0.33;
+const BETWEEN_SELECTIVITY = 0.1;
 const KEY_EQUAL = 0.02;
 const KEY_HALF_OPEN = 0.3;
 const KEY_BETWEEN = 0.05;
-const LIKE = 0.1;
+const LIKE_SELECTIVITY = 0.1;
 const ROW_BYTES = 100;
-const DISTINCT = 0.3;
+const DISTINCT_FRACTION = 0.3;
 
 export class DefaultEstimates implements TableEstimates {
   readonly rows: number;
   readonly rowBytes = ROW_BYTES;
   readonly isCollected = false;
   readonly #column: ColumnEstimates;
-  readonly #known: PlanValues;
+  readonly #planValues: PlanValues;
 
   constructor(rows: number, known = constantsOnly) {
     this.rows = rows;
-    this.#known = known;
+    this.#planValues = known;
     this.#column = new GuessedColumn(rows);
   }
 
@@ -40,20 +40,20 @@ export class DefaultEstimates implements TableEstimates {
   }
 
   distinct(): number {
-    return this.rows * DISTINCT;
+    return this.rows * DISTINCT_FRACTION;
   }
 
   isFalse(condition: Expression): boolean {
-    return this.#known.isFalse(condition);
+    return this.#planValues.isFalse(condition);
   }
 
   rowsOfLimit(values: readonly Expression[]): number | undefined {
-    return sumOfCounts(this.#known, values);
+    return sumOfCounts(this.#planValues, values);
   }
 
   rowsInKey(_offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
     let share = 1;
-    for (const point of points) share *= Math.min(MOST_EQUAL, KEY_EQUAL * point.values.length);
+    for (const point of points) share *= Math.min(MAX_EQUAL_SELECTIVITY, KEY_EQUAL * point.values.length);
     if (low !== undefined && high !== undefined) share *= KEY_BETWEEN;
     else if (low !== undefined || high !== undefined) share *= KEY_HALF_OPEN;
     return this.rows * share;
@@ -67,20 +67,20 @@ class GuessedColumn implements ColumnEstimates {
 
   constructor(rows: number) {
     this.#rows = rows;
-    this.distinct = rows * DISTINCT;
-    this.nullRows = rows * EQUAL;
+    this.distinct = rows * DISTINCT_FRACTION;
+    this.nullRows = rows * EQUAL_SELECTIVITY;
   }
 
   rowsIn(values: readonly Expression[]): number {
-    return this.#rows * Math.min(MOST_EQUAL, EQUAL * Math.max(1, values.length));
+    return this.#rows * Math.min(MAX_EQUAL_SELECTIVITY, EQUAL_SELECTIVITY * Math.max(1, values.length));
   }
 
   rowsLike(): number {
-    return this.#rows * LIKE;
+    return this.#rows * LIKE_SELECTIVITY;
   }
 
   rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
     if (low === undefined && high === undefined) return this.#rows - this.nullRows;
-    return this.#rows * (low === undefined || high === undefined ? HALF_OPEN : BETWEEN);
+    return this.#rows * (low === undefined || high === undefined ? HALF_OPEN_SELECTIVITY : BETWEEN_SELECTIVITY);
   }
 }

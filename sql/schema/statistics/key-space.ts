@@ -40,7 +40,7 @@ export function distance(low: Key, high: Key, origin: number): number {
 }
 
 /** Interpolates a key between `low` and `high`. */
-export function keyAlong(low: Key, high: Key, fraction: number): Key {
+export function interpolateKey(low: Key, high: Key, fraction: number): Key {
   const { value, end } = difference(low, high);
   let [carry, key] = [Math.floor(value * fraction), ''];
   for (let at = end - 1; at >= 0; at--) {

@@ -35,16 +35,16 @@ export interface PlanSettings {
   readonly nowMicros: number;
 }
 
-interface Question {
+interface RecordedEstimate {
   readonly rows: number;
   again(): number;
 }
 
 /** Estimates that differ by up to this factor are assumed to lead to the same plan. */
-const SAME_SIZE = 4;
+const SIMILAR_SIZE_RATIO = 4;
 /** Up to this many rows, the choice of plan does not matter. */
 const FEW_ROWS = 100;
-const MAX_QUESTIONS = 4;
+const MAX_RECORDED_ESTIMATES = 4;
 const MAX_SWITCHES = 32;
 
 export class StatementValues implements PlanValues {
@@ -53,7 +53,7 @@ export class StatementValues implements PlanValues {
   readonly #hasParameters: boolean;
   readonly #tables = new Map<TableInfo, TableState>();
   /** The estimates to recheck, by the expression with the parameter that they depend on. */
-  readonly #questions = new Map<Expression, Question>();
+  readonly #recordedEstimates = new Map<Expression, RecordedEstimate>();
   readonly #switches = new Map<Expression, boolean>();
   readonly #compiled = new Map<Expression, (row: readonly Datum[], context: EvaluationContext) => Datum>();
   #epoch: number;
@@ -96,7 +96,8 @@ export class StatementValues implements PlanValues {
   remember(values: readonly Expression[], rows: number, again: () => number): void {
     const about = values.find((value) => hasParameter(value) && this.#isKnown(value));
     if (about === undefined) return;
-    if (this.#questions.size < MAX_QUESTIONS || this.#questions.has(about)) this.#questions.set(about, { rows, again });
+    if (this.#recordedEstimates.size < MAX_RECORDED_ESTIMATES || this.#recordedEstimates.has(about))
+      this.#recordedEstimates.set(about, { rows, again });
   }
 
   isFalse(condition: Expression): boolean {
@@ -118,11 +119,11 @@ export class StatementValues implements PlanValues {
   /** Returns true if the plan also suits these parameter values and the current state of the tables. */
   fits(parameters: readonly Datum[]): boolean {
     if (this.isOutdated()) return false;
-    if (this.#questions.size === 0 && this.#switches.size === 0) return true;
+    if (this.#recordedEstimates.size === 0 && this.#switches.size === 0) return true;
     this.#evaluation.parameters = parameters;
     try {
       for (const [condition, wasFalse] of this.#switches) if (this.#isFalse(condition) !== wasFalse) return false;
-      for (const { rows, again } of this.#questions.values()) if (!isSameSize(rows, again())) return false;
+      for (const { rows, again } of this.#recordedEstimates.values()) if (!isSameSize(rows, again())) return false;
       return true;
     } finally {
       this.forget();
@@ -146,7 +147,7 @@ const NO_ROW: readonly Datum[] = [];
 
 function isSameSize(left: number, right: number): boolean {
   const [small, large] = left < right ? [left, right] : [right, left];
-  return large <= FEW_ROWS || large <= Math.max(small, 1) * SAME_SIZE;
+  return large <= FEW_ROWS || large <= Math.max(small, 1) * SIMILAR_SIZE_RATIO;
 }
 
 function hasParameter(expression: Expression): boolean {

@@ -18,11 +18,11 @@ import {
 } from '../../../base/index.ts';
 import { PACKED_PAIRS, type Reader } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../catalog/range-scans.ts';
-import { commonLength, distance, keyAlong } from './key-space.ts';
+import { commonLength, distance, interpolateKey } from './key-space.ts';
 import { keptRows, SAMPLE_BYTES, SpreadPages } from './spread-pages.ts';
 
 /** If the expected row count exceeds the sample size by this factor, no attempt is made to read the whole table. */
-const CLEARLY_MORE = 1.5;
+const FULL_READ_MAX_RATIO = 1.5;
 const PAGE_ROWS = 100;
 /** The size limit of a page, which is fetched in one read. */
 const PAGE_BYTES = 128 << 10;
@@ -62,7 +62,7 @@ export interface Sampling {
 
 export async function sampleRows(sampling: Sampling): Promise<RowSample> {
   const { wantedRows, expectedRows = 0, hasNumbers } = sampling;
-  const hasMore = hasNumbers && expectedRows > wantedRows * CLEARLY_MORE;
+  const hasMore = hasNumbers && expectedRows > wantedRows * FULL_READ_MAX_RATIO;
   const pages: (readonly KvPair[])[] = [];
   let rows = 0;
   let bytes = 0;
@@ -77,8 +77,8 @@ export async function sampleRows(sampling: Sampling): Promise<RowSample> {
     start = nextKey(last.key);
     if (hasMore) break;
   }
-  if (hasNumbers) return samplePlaces(sampling, average(bytes, rows));
-  return samplePass(sampling, { pages, rows, bytes, start });
+  if (hasNumbers) return sampleByProbing(sampling, average(bytes, rows));
+  return sampleByFullScan(sampling, { pages, rows, bytes, start });
 }
 
 function average(bytes: number, rows: number): number {
@@ -103,7 +103,7 @@ async function readPage(
 
 /* ------------------------------------------------------------------ large tables with non-integer keys */
 
-interface Begun {
+interface PartialSample {
   readonly pages: (readonly KvPair[])[];
   readonly rows: number;
   readonly bytes: number;
@@ -111,7 +111,7 @@ interface Begun {
 }
 
 /** Scans to the end. It keeps every second, then every fourth page and so on, to bound the sample size. */
-async function samplePass(sampling: Sampling, { pages, rows, bytes, start }: Begun): Promise<RowSample> {
+async function sampleByFullScan(sampling: Sampling, { pages, rows, bytes, start }: PartialSample): Promise<RowSample> {
   const { reader, range, yieldPoint, mayBeLarge, wantedRows } = sampling;
   const perPage = pageRows(rows, bytes);
   const spread = new SpreadPages(pages, { rows, bytes }, { rows: wantedRows, perPage });
@@ -153,7 +153,7 @@ interface Probe {
   readonly rows: number;
 }
 
-async function samplePlaces(sampling: Sampling, rowBytes: number): Promise<RowSample> {
+async function sampleByProbing(sampling: Sampling, rowBytes: number): Promise<RowSample> {
   const keySpace = new KeySpace(sampling);
   await keySpace.explore();
   const { rows } = keySpace;
@@ -221,7 +221,7 @@ class KeySpace {
     this.#probes.push(start, end);
     this.#gaps.push({ from: start.to, to: end.from, densities: [this.#density(start), this.#density(end)] });
     for (let i = 0; i < PROBES; i++) {
-      const widest = this.#mostDoubtful();
+      const widest = this.#mostUncertainGap();
       if (widest === undefined) return;
       await this.#probeGap(widest);
     }
@@ -241,7 +241,7 @@ class KeySpace {
   }
 
   /** Returns the most uncertain gap: a wide one whose ends differ most in density. */
-  #mostDoubtful(): number | undefined {
+  #mostUncertainGap(): number | undefined {
     let best: number | undefined;
     let most = 0;
     this.#gaps.forEach((gap, i) => {
@@ -257,7 +257,7 @@ class KeySpace {
   async #probeGap(at: number): Promise<void> {
     const gap = this.#gaps[at] as Gap;
     const [low, high] = gap.densities;
-    const middle = keyAlong(gap.from, gap.to, 0.25 + this.#sampling.random.float() / 2);
+    const middle = interpolateKey(gap.from, gap.to, 0.25 + this.#sampling.random.float() / 2);
     if (middle <= gap.from) {
       this.#gaps.splice(at, 1);
       return;
@@ -288,7 +288,7 @@ class KeySpace {
     ].sort((left, right) => (left.from < right.from ? -1 : left.from > right.from ? 1 : 0));
     let passed = 0;
     for (const { from, to, rows } of this.#parts) {
-      if (passed + rows >= n) return keyAlong(from, to, rows === 0 ? 0 : (n - passed) / rows);
+      if (passed + rows >= n) return interpolateKey(from, to, rows === 0 ? 0 : (n - passed) / rows);
       passed += rows;
     }
     return this.#sampling.range.start;

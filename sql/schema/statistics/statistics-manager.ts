@@ -19,7 +19,7 @@ import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } 
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { decodeRecord, encodeRecord } from '../catalog/json-records.ts';
-import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
+import { tableCountKey, tableCounts, tableStatisticsKey } from '../catalog/meta-keys.ts';
 import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { pagesOf } from '../catalog/range-scans.ts';
 import { collectTable } from './collect-table.ts';
@@ -44,7 +44,7 @@ const ROUND_MS = 10_000;
 /** The minimum interval between two automatic collections of a table. */
 const RENEWAL_SECONDS = 10;
 /** The interval is also at least this multiple of the last collection's work time, however fast the table grows. */
-const RENEWAL_SHARE = 50;
+const INTERVAL_TO_WORK_RATIO = 50;
 /**
  * A table that changes by this fraction during a short observation is being loaded, so its statistics would soon be
  * stale.
@@ -60,12 +60,12 @@ const FILLING_SECONDS = 60;
  */
 const UNCOMMITTED_SHARE = 0.5;
 const UNCOMMITTED_SECONDS = 3_600;
-const CLAIM_SECONDS = 300;
+const ANALYZE_LEASE_SECONDS = 300;
 /** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
 const ANALYZED_ROWS = 30_000;
-const WATCHED_ROWS = 10_000;
+const AUTO_ANALYZE_ROWS = 10_000;
 
-export interface KeeperOptions {
+export interface StatisticsManagerOptions {
   readonly env: Env;
   readonly catalog: Catalog;
   /** True if other gateways also update the counts. */
@@ -87,7 +87,7 @@ interface CollectingRules {
 }
 
 export class StatisticsManager {
-  readonly #options: KeeperOptions;
+  readonly #options: StatisticsManagerOptions;
   readonly #cache = newCollectedCache();
   /** The stored counts, by table id. */
   readonly #counts = new Map<number, TableCount>();
@@ -96,30 +96,30 @@ export class StatisticsManager {
   /** The work time of each table's last collection. */
   readonly #workMs = new Map<number, number>();
   /** Tables that may need new statistics. */
-  readonly #suspects = new Set<number>();
+  readonly #analyzeCandidates = new Set<number>();
   /** When a table's collection was first postponed because of a load. */
   readonly #fillingSince = new Map<number, number>();
   #timer: TimerHandle | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
-  #isAtWork = false;
+  #isRunning = false;
   /** True if something has changed since the current round began. */
-  #isWanted = false;
+  #isRunRequested = false;
   #isClosed = false;
   /** Undefined until `start`. */
   #isAutomatic: (() => boolean) | undefined;
   #epoch = 0;
   #work: Promise<void> = Promise.resolve();
 
-  private constructor(options: KeeperOptions) {
+  private constructor(options: StatisticsManagerOptions) {
     this.#options = options;
   }
 
   /** Reads the row counts. Tables without one are counted soon after `start`. */
-  static async open(options: KeeperOptions): Promise<StatisticsManager> {
+  static async open(options: StatisticsManagerOptions): Promise<StatisticsManager> {
     const manager = new StatisticsManager(options);
     const { statistics } = options.catalog;
     await manager.reload();
-    statistics.onChange = () => manager.#plan(FIRST_ROUND_MS);
+    statistics.onChange = () => manager.#schedule(FIRST_ROUND_MS);
     return manager;
   }
 
@@ -139,15 +139,15 @@ export class StatisticsManager {
       const count = this.#counts.get(table.id);
       if (count?.rows === undefined) statistics.load(table.id, undefined, 0);
       const isDoubtful = count?.rows === undefined || (count.open === true && !isShared);
-      if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#suspects.add(table.id);
+      if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(table.id);
     }
     this.#epoch++;
     this.#planFirstRound();
   }
 
   #planFirstRound(): void {
-    if (this.#suspects.size > 0) this.#plan(FIRST_ROUND_MS);
-    else if (this.#options.isShared) this.#plan(ROUND_MS);
+    if (this.#analyzeCandidates.size > 0) this.#schedule(FIRST_ROUND_MS);
+    else if (this.#options.isShared) this.#schedule(ROUND_MS);
   }
 
   /* ------------------------------------------------------------------ estimates */
@@ -181,7 +181,7 @@ export class StatisticsManager {
   /** Schedules a collection if an index is newer than the statistics. */
   #lookForNewIndexes(table: TableInfo): void {
     const indexes = this.#collected.get(identityOf(table))?.summary?.indexes;
-    if (indexes === undefined || this.#suspects.has(table.id)) return;
+    if (indexes === undefined || this.#analyzeCandidates.has(table.id)) return;
     for (const { id, state } of table.indexes.filter(isOrderedIndex)) {
       if (state !== 'public' || indexes[id] !== undefined) continue;
       this.#collectSoon(table.id);
@@ -198,7 +198,7 @@ export class StatisticsManager {
     if (known !== undefined) return known;
     let value: ValueOrPromise<Uint8Array | undefined>;
     try {
-      value = this.#options.catalog.storage.getLatest(collectedKey(identity));
+      value = this.#options.catalog.storage.getLatest(tableStatisticsKey(identity));
     } catch (error) {
       reportIfBug(error);
       return undefined;
@@ -227,8 +227,8 @@ export class StatisticsManager {
   }
 
   #collectSoon(tableId: number): void {
-    this.#suspects.add(tableId);
-    this.#plan(FIRST_ROUND_MS);
+    this.#analyzeCandidates.add(tableId);
+    this.#schedule(FIRST_ROUND_MS);
   }
 
   /** Returns the statistics that users see. */
@@ -277,7 +277,7 @@ export class StatisticsManager {
     const known = this.collected(table);
     const identity = identityOf(table);
     if (known !== undefined || !this.#collected.has(identity)) return known;
-    return this.#keep(table, await this.#options.catalog.storage.getLatest(collectedKey(identity)));
+    return this.#keep(table, await this.#options.catalog.storage.getLatest(tableStatisticsKey(identity)));
   }
 
   async #collect(table: TableInfo, rules: CollectingRules): Promise<void> {
@@ -323,7 +323,7 @@ export class StatisticsManager {
       summary: summaryOf(collected),
     };
     await inTransaction(catalog.storage, (transaction) => {
-      transaction.put(collectedKey(identity), encodeCollected(collected));
+      transaction.put(tableStatisticsKey(identity), encodeCollected(collected));
       transaction.put(tableCountKey(table.id), encodeRecord(count));
     });
     this.#counts.set(table.id, count);
@@ -344,7 +344,7 @@ export class StatisticsManager {
     statistics.forget(table.id);
     statistics.load(table.id, rows, 0);
     try {
-      const stored = await storage.snapshot(ts).get(collectedKey(identity));
+      const stored = await storage.snapshot(ts).get(tableStatisticsKey(identity));
       const collected = stored && decodeCollected(stored);
       if (collected !== undefined) return await this.save(table, collected);
     } catch (error) {
@@ -356,9 +356,9 @@ export class StatisticsManager {
   /* ------------------------------------------------------------------ rounds */
 
   /** Schedules the next round within `delayMs`. If a round is running, the next one is scheduled when it ends. */
-  #plan(delayMs: number): void {
-    if (this.#isAtWork) {
-      this.#isWanted = true;
+  #schedule(delayMs: number): void {
+    if (this.#isRunning) {
+      this.#isRunRequested = true;
       return;
     }
     const { clock, timers } = this.#options.env;
@@ -374,16 +374,16 @@ export class StatisticsManager {
 
   /** After a failure, the next round retries. */
   async #runRound(): Promise<void> {
-    this.#isAtWork = true;
-    this.#isWanted = false;
+    this.#isRunning = true;
+    this.#isRunRequested = false;
     try {
       await this.#round();
     } catch (error) {
       reportIfBug(error);
-      this.#isWanted = true;
+      this.#isRunRequested = true;
     }
-    this.#isAtWork = false;
-    if (this.#isWanted) this.#plan(ROUND_MS);
+    this.#isRunning = false;
+    if (this.#isRunRequested) this.#schedule(ROUND_MS);
   }
 
   async #round(): Promise<void> {
@@ -391,9 +391,9 @@ export class StatisticsManager {
     if (isShared) await this.#readCounts();
     const hadChanges = await this.#writeCounts(true);
     await this.#forgetDropped();
-    await this.#renew();
-    if (hadChanges || isShared || this.#suspects.size > 0)
-      this.#plan(this.#options.env.timers.coalesce?.(ROUND_MS) ?? ROUND_MS);
+    await this.#refreshStale();
+    if (hadChanges || isShared || this.#analyzeCandidates.size > 0)
+      this.#schedule(this.#options.env.timers.coalesce?.(ROUND_MS) ?? ROUND_MS);
   }
 
   async #readCounts(): Promise<void> {
@@ -402,7 +402,7 @@ export class StatisticsManager {
     for await (const page of pagesOf(scanner)) {
       for (const { value } of page) {
         const { value: count, wasRepaired } = validateCount(decodeRecord(value));
-        if (wasRepaired) this.#suspects.add(count.table);
+        if (wasRepaired) this.#analyzeCandidates.add(count.table);
         this.#counts.set(count.table, count);
         statistics.load(count.table, count.rows, count.changed);
         if (count.collected <= (this.#collected.get(count.identity)?.collected ?? 0)) continue;
@@ -450,7 +450,7 @@ export class StatisticsManager {
     this.#epoch++;
     for (const count of written) {
       this.#counts.set(count.table, count);
-      if (isOutdated(count.rows ?? 0, count.changed)) this.#suspects.add(count.table);
+      if (isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(count.table);
     }
     return written.length > 0;
   }
@@ -465,13 +465,13 @@ export class StatisticsManager {
     await inTransaction(catalog.storage, (transaction) => {
       for (const { table, identity } of gone) {
         transaction.delete(tableCountKey(table));
-        if (!identities.has(identity)) transaction.delete(collectedKey(identity));
+        if (!identities.has(identity)) transaction.delete(tableStatisticsKey(identity));
       }
     });
     for (const { table, identity } of gone) {
       this.#counts.delete(table);
       catalog.statistics.forget(table);
-      this.#suspects.delete(table);
+      this.#analyzeCandidates.delete(table);
       this.#workMs.delete(table);
       this.#fillingSince.delete(table);
       if (identities.has(identity)) continue;
@@ -489,21 +489,24 @@ export class StatisticsManager {
     return false;
   }
 
-  async #renew(): Promise<void> {
+  async #refreshStale(): Promise<void> {
     const { env, catalog } = this.#options;
-    for (const tableId of [...this.#suspects]) {
+    for (const tableId of [...this.#analyzeCandidates]) {
       if (this.#isClosed || this.#isAutomatic?.() !== true) return;
       const table = catalog.snapshot().tableById(tableId);
       const nowSeconds = env.clock.nowMs() / 1000;
-      const quietSeconds = Math.max(RENEWAL_SECONDS, ((this.#workMs.get(tableId) ?? 0) * RENEWAL_SHARE) / 1000);
+      const quietSeconds = Math.max(
+        RENEWAL_SECONDS,
+        ((this.#workMs.get(tableId) ?? 0) * INTERVAL_TO_WORK_RATIO) / 1000,
+      );
       const isFresh = nowSeconds - (this.#counts.get(tableId)?.collected ?? 0) < quietSeconds;
       if (table !== undefined && isFresh) continue;
       if (table !== undefined && (await this.#isFilling(tableId, nowSeconds))) continue;
-      this.#suspects.delete(tableId);
-      if (table === undefined || !(await this.#claim(table, nowSeconds))) continue;
+      this.#analyzeCandidates.delete(tableId);
+      if (table === undefined || !(await this.#acquireAnalyzeLease(table, nowSeconds))) continue;
       await this.#collect(table, {
         priority: 'background',
-        wantedRows: WATCHED_ROWS,
+        wantedRows: AUTO_ANALYZE_ROWS,
         checkInterrupted: () => this.#checkOpen(),
       });
     }
@@ -531,7 +534,7 @@ export class StatisticsManager {
   }
 
   /** Claims the collection, so that only one gateway runs it. */
-  async #claim(table: TableInfo, nowSeconds: number): Promise<boolean> {
+  async #acquireAnalyzeLease(table: TableInfo, nowSeconds: number): Promise<boolean> {
     const { catalog, isShared } = this.#options;
     if (!isShared) return true;
     return inTransaction(catalog.storage, async (transaction) => {
@@ -544,7 +547,7 @@ export class StatisticsManager {
       if (isMine)
         transaction.put(
           tableCountKey(table.id),
-          encodeRecord<TableCount>({ ...count, claimed: nowSeconds + CLAIM_SECONDS }),
+          encodeRecord<TableCount>({ ...count, claimed: nowSeconds + ANALYZE_LEASE_SECONDS }),
         );
       return isMine;
     });

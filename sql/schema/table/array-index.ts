@@ -24,15 +24,15 @@ import {
   type JsonTemporal,
   SqlError,
   sqlErrors,
-  strictly,
   type TableInfo,
   type TimeZone,
+  withStrictMode,
 } from '../../../engine/index.ts';
 import { PLAIN_EVALUATION } from '../../statement/sessionless-evaluation.ts';
 import type { RowValue } from './table-rules.ts';
 
 /** Elements are converted independently of any session's settings. */
-const STRICTLY = strictly(PLAIN_EVALUATION);
+const STRICT_EVALUATION = withStrictMode(PLAIN_EVALUATION);
 const OUT_OF_RANGE = 1264;
 const TOO_LONG = 1406;
 
@@ -57,9 +57,9 @@ function isNumeric({ class: kind }: FieldType): boolean {
 function converter(column: ColumnInfo, type: FieldType): (node: JsonNode) => Datum {
   const assign = columnAssigner(fieldTypes.longtext(), { ...column, type });
   return (node) => {
-    if (typeof node === 'string') return assign(STRICTLY, node, 1);
+    if (typeof node === 'string') return assign(STRICT_EVALUATION, node, 1);
     const text = new Json(typeof node === 'boolean' && isNumeric(type) ? BigInt(node) : node).toString();
-    return assign(STRICTLY, text.replace(/^"(.*)"$/s, '$1'), 1);
+    return assign(STRICT_EVALUATION, text.replace(/^"(.*)"$/s, '$1'), 1);
   };
 }
 
@@ -87,7 +87,7 @@ export function arrayValue(table: TableInfo, column: ColumnInfo, type: FieldType
     try {
       return asNode(convert(node), type);
     } catch (error) {
-      throw error instanceof SqlError ? refusal(error.errno, type, name ?? '', row) : error;
+      throw error instanceof SqlError ? conversionError(error.errno, type, name ?? '', row) : error;
     }
   };
   return (values, context, row) => {
@@ -99,7 +99,7 @@ export function arrayValue(table: TableInfo, column: ColumnInfo, type: FieldType
   };
 }
 
-function refusal(errno: number, type: FieldType, index: string, row: number): SqlError {
+function conversionError(errno: number, type: FieldType, index: string, row: number): SqlError {
   if (errno === TOO_LONG) return sqlErrors.functionalIndexTooLong(index);
   if (errno === OUT_OF_RANGE) return sqlErrors.functionalIndexOutOfRange(index, row);
   return isNumeric(type) ? sqlErrors.functionalIndexInvalidJson(index) : sqlErrors.functionalIndexTruncated(index, row);

@@ -57,7 +57,7 @@ const PAGE_ROWS = 1024;
 const MAX_FAULTS = 10;
 
 /** Signed counts and hash sums of entries, by hash bucket. */
-class Tally {
+class BucketChecksums {
   readonly #sums = new Int32Array(2 * BUCKETS);
   entries = 0;
 
@@ -100,7 +100,7 @@ export async function checkIndexes(host: CheckHost, table: TableInfo): Promise<T
       }),
     ),
   ].filter(({ codec }) => codec.index.state === 'public');
-  const tallies = checked.map(() => new Tally());
+  const tallies = checked.map(() => new BucketChecksums());
   let rows = 0;
   await eachRow(host, table, (handle, values) => {
     rows++;
@@ -111,7 +111,7 @@ export async function checkIndexes(host: CheckHost, table: TableInfo): Promise<T
   const indexes: IndexCheck[] = [];
   for (const [i, index] of checked.entries()) {
     const { codec } = index;
-    const tally = tallies[i] as Tally;
+    const tally = tallies[i] as BucketChecksums;
     await eachEntry(host, table, codec, (key, handle) => {
       tally.entries++;
       tally.add(key, handle, -1);

@@ -196,7 +196,7 @@ export class LockingReader implements Reader {
     const instant = { reportsChanges: this.#retries && this.#locks.readsMore };
     const lock = (some: readonly RangeLock[], isInstant: boolean): ValueOrPromise<boolean> =>
       some.length === 0 ||
-      this.#settle(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined));
+      this.#checkUnchanged(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined));
     if (this.#options.onlyWaits === true)
       return chain(this.#hasWaited || lock(locks, true), (isUnchanged) => {
         this.#hasWaited = !isUnchanged;
@@ -209,7 +209,7 @@ export class LockingReader implements Reader {
     return chain(!waits || lock(awaited, true), (isUnchanged) => isUnchanged && lock(kept, false));
   }
 
-  #settle(locked: ValueOrPromise<boolean>): ValueOrPromise<boolean> {
+  #checkUnchanged(locked: ValueOrPromise<boolean>): ValueOrPromise<boolean> {
     return chain(locked, (isUnchanged) => {
       if (!isUnchanged && this.#retries) throw changedWhileLocking();
       return isUnchanged;

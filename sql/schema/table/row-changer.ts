@@ -35,7 +35,7 @@ export interface WrittenTable {
   readonly partitions?: readonly number[] | undefined;
 }
 
-type TableHome = Pick<Catalog, 'ids' | 'storage' | 'statistics'>;
+type CatalogServices = Pick<Catalog, 'ids' | 'storage' | 'statistics'>;
 
 /** A row change in progress, linked to the change that caused it. */
 interface Step {
@@ -59,13 +59,18 @@ interface Step {
 export class RowChangers {
   readonly schema: CatalogSnapshot;
   /** Returns the catalog that holds a table's ids and rows. */
-  readonly homeOf: (table: TableInfo) => TableHome;
+  readonly homeOf: (table: TableInfo) => CatalogServices;
   readonly firesTriggers: boolean;
   readonly #bind: RowBinder;
   readonly #byTable = new Map<TableInfo, RowChanger>();
 
   /** `firesTriggers` is false for replicated rows, because the triggers' effects are replicated too. */
-  constructor(schema: CatalogSnapshot, homeOf: (table: TableInfo) => TableHome, bind: RowBinder, firesTriggers = true) {
+  constructor(
+    schema: CatalogSnapshot,
+    homeOf: (table: TableInfo) => CatalogServices,
+    bind: RowBinder,
+    firesTriggers = true,
+  ) {
     this.firesTriggers = firesTriggers;
     this.schema = schema;
     this.homeOf = homeOf;
@@ -212,11 +217,11 @@ export class RowChanger {
     this.#others.homeOf(this.table).statistics.updated(this.table.id, 1);
     const replaced = this.#replace(session, firstStep(this.table, row, values));
     if (this.rules.autoIncrement === undefined) return isPromise(replaced) ? replaced.then(() => true) : true;
-    return chain(replaced, () => chain(this.#followId(row.values, values), () => true));
+    return chain(replaced, () => chain(this.#advanceAutoIncrement(row.values, values), () => true));
   }
 
   /** Advances AUTO_INCREMENT past an id that an UPDATE assigned. */
-  #followId(before: readonly Datum[], after: readonly Datum[]): ValueOrPromise<void> {
+  #advanceAutoIncrement(before: readonly Datum[], after: readonly Datum[]): ValueOrPromise<void> {
     const { autoIncrement } = this.rules;
     if (autoIncrement === undefined) return;
     const id = after[autoIncrement.offset] ?? null;
@@ -365,20 +370,20 @@ export class RowChanger {
       // Rows that this cascade is already deleting do not count, so search for one more than there can be of those.
       const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
       const found = await this.foreignKeys.childrenOf(session, key, row.values, limit, ts, after);
-      const children = found.filter((child) => !isGoing(step, key.table, child));
+      const children = found.filter((child) => !isBeingDeleted(step, key.table, child));
       if (children.length < found.length && !isCascading(action)) step.restrictsItself = true;
       if (children.length === 0) continue;
       if (!isCascading(action)) throw rowIsReferenced(session, key);
       const changer = this.#others.of(key);
       for (const child of children) {
-        await changer.#follow(session, key, child, step);
+        await changer.#cascadeToChild(session, key, child, step);
         await session.pause();
       }
     }
   }
 
   /** Applies a parent's change (`cause`) to a row of this table. */
-  async #follow(session: WriteSession, key: ChildKey, found: StoredRow, cause: Step): Promise<void> {
+  async #cascadeToChild(session: WriteSession, key: ChildKey, found: StoredRow, cause: Step): Promise<void> {
     // The cascades of a sibling row may already have changed or deleted this row.
     const row = this.writer.current(session, found);
     if (row === undefined) return;
@@ -436,7 +441,7 @@ export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
 
-function isGoing(step: Step | undefined, table: TableInfo, { handle }: StoredRow): boolean {
+function isBeingDeleted(step: Step | undefined, table: TableInfo, { handle }: StoredRow): boolean {
   for (let at = step; at !== undefined; at = at.cause) {
     if (at.after === undefined && at.table.id === table.id && at.row.handle === handle) return true;
   }

@@ -17,9 +17,9 @@ import {
 import type { StatementTransaction } from '../../statement/statement-context.ts';
 
 /** A statement that need not be retried for its correctness is retried only in this many attempts, so that it ends. */
-const CAREFUL_ATTEMPTS = 3;
+const MAX_OPTIONAL_ATTEMPTS = 3;
 /** The limit on the values that are read ahead together. Wider rows are locked one by one. */
-const MAX_BYTES_AHEAD = 16 << 20;
+const MAX_PREFETCH_BYTES = 16 << 20;
 
 /** The committed data at a timestamp, with the transaction's writes on top. */
 export interface ReadView {
@@ -99,7 +99,7 @@ export class StatementLocks {
 
   /** The statement may still be retried where that only makes its result more consistent. */
   get isCareful(): boolean {
-    return (this.#control.attempt ?? 1) <= CAREFUL_ATTEMPTS;
+    return (this.#control.attempt ?? 1) <= MAX_OPTIONAL_ATTEMPTS;
   }
 
   /** Makes `latest` at least as new as `ts`. */
@@ -156,7 +156,7 @@ export class StatementLocks {
    */
   async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array> | undefined> {
     try {
-      return await this.first.reader.prefetcher?.keys(keys, MAX_BYTES_AHEAD);
+      return await this.first.reader.prefetcher?.keys(keys, MAX_PREFETCH_BYTES);
     } catch (error) {
       if (error instanceof BatchTooLargeError) return undefined;
       throw error;

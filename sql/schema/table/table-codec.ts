@@ -193,6 +193,6 @@ export function tableCodec(table: TableInfo): TableCodec {
 const TS_LENGTH = 8;
 
 /** Returns the handle of the row that a change record refers to. */
-export function notedHandle(notesId: TableId, key: Key): Handle {
+export function changeLogHandle(notesId: TableId, key: Key): Handle {
   return key.slice(recordPrefix(notesId).length, -TS_LENGTH);
 }

@@ -74,13 +74,13 @@ class RangesScanner implements Scanner {
       if (range === undefined) return [];
       this.#scanner ??= this.#reader.scan(range, this.#options);
       const pairs = this.#scanner.next(maxPairs);
-      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#turn(maxPairs)));
+      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#advanceRange(maxPairs)));
       if (pairs.length > 0) return pairs;
       this.#endRange();
     }
   }
 
-  #turn(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+  #advanceRange(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     this.#endRange();
     return this.next(maxPairs);
   }

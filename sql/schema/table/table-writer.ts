@@ -32,7 +32,7 @@ import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { ArrayEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { type TableCodec, tableCodec } from './table-codec.ts';
-import { claimAndRead, claimOrShare, shareDuplicate } from './unique-key-locks.ts';
+import { lockAndRead, lockNewOrShareExisting, shareLockDuplicate } from './unique-key-locks.ts';
 import { WORD_VALUE } from './word-index.ts';
 import { KEYS_PER_LOCK, type WriteSession } from './write-session.ts';
 
@@ -77,12 +77,12 @@ export interface Conflict {
 }
 
 const NO_ENTRIES: readonly ArrayEntry[] = [];
-const NOTE = new Uint8Array([1]);
+const CHANGE_LOG_VALUE = new Uint8Array([1]);
 /** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
 const UTC = findTimeZone('+00:00') as TimeZone;
 
 /** The errors that mean that a key is taken by a row or locked by another transaction. */
-const IN_THE_WAY: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
+const KEY_CONFLICT_ERRORS: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
 
 /** Returns the value that the transaction sees, including writes of the pipelined transactions before it. */
 async function valueAt(transaction: Transaction, key: Key): Promise<Uint8Array | undefined> {
@@ -94,16 +94,16 @@ export class TableWriter {
   readonly table: TableInfo;
   readonly codec: TableCodec;
   /** The table is temporary, so its changes are private and not logged. */
-  readonly #isOwn: boolean;
+  readonly #isTemporary: boolean;
   /** The table has indexes that other sessions write too. */
   readonly #hasSharedIndexes: boolean;
 
   constructor(table: TableInfo) {
     this.table = table;
     this.codec = tableCodec(table);
-    this.#isOwn = isTemporaryTable(table);
+    this.#isTemporary = isTemporaryTable(table);
     const { indexes, arrays, texts } = this.codec;
-    this.#hasSharedIndexes = !this.#isOwn && indexes.length + arrays.length + texts.length > 0;
+    this.#hasSharedIndexes = !this.#isTemporary && indexes.length + arrays.length + texts.length > 0;
   }
 
   encode(session: WriteSession, row: StoredRow): NewRow {
@@ -120,7 +120,7 @@ export class TableWriter {
 
   /** Locks the unique keys of the row. Throws 1062 when one is taken. */
   claim(session: WriteSession, row: NewRow): ValueOrPromise<void> {
-    return this.#claim(session, row, this.uniqueKeys(row));
+    return this.#lockUniqueKeys(session, row, this.uniqueKeys(row));
   }
 
   /**
@@ -149,7 +149,7 @@ export class TableWriter {
         await transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs: 0, shouldNotExist: true, returnValues: true });
       return count;
     } catch (error) {
-      if (!(error instanceof TransactionError) || !IN_THE_WAY.has(error.kind)) throw error;
+      if (!(error instanceof TransactionError) || !KEY_CONFLICT_ERRORS.has(error.kind)) throw error;
       return 0;
     }
   }
@@ -165,7 +165,7 @@ export class TableWriter {
   }
 
   #nextOrder(session: WriteSession): StatementOrder {
-    if (this.#isOwn) return 0;
+    if (this.#isTemporary) return 0;
     const order = session.nextOrder();
     if (this.codec.dependsOnZone) session.recordTimeZone();
     return order;
@@ -191,7 +191,7 @@ export class TableWriter {
 
   /** Whether `putUnclaimed` may write rows of the transaction. */
   maySkipClaims({ transaction }: WriteSession): boolean {
-    return !this.#isOwn && transaction.insertUnlocked !== undefined;
+    return !this.#isTemporary && transaction.insertUnlocked !== undefined;
   }
 
   /**
@@ -205,10 +205,10 @@ export class TableWriter {
     const record = codec.recordKey(row.handle);
     const value = codec.encodeRow(row.values, zone);
     if (this.codec.hasRowId) transaction.put(record, value, order);
-    else if (transaction.insertUnlocked?.(record, value, order) !== undefined) throw isTaken(record);
+    else if (transaction.insertUnlocked?.(record, value, order) !== undefined) throw keyExistsError(record);
     for (const { key, value, distinct } of row.entries) {
       if (!distinct) transaction.put(key, value);
-      else if (transaction.buffered(key) !== undefined) throw isTaken(key);
+      else if (transaction.buffered(key) !== undefined) throw keyExistsError(key);
       else transaction.insertUnlocked?.(key, value);
     }
     this.#putWords(transaction, row, zone);
@@ -245,7 +245,7 @@ export class TableWriter {
   note(transaction: Transaction, handle: Handle): void {
     if (this.codec.isBeingIndexed) transaction.shareKeys?.();
     const key = this.codec.noteKey(handle, transaction.startTs);
-    if (key !== undefined) transaction.put(key, NOTE);
+    if (key !== undefined) transaction.put(key, CHANGE_LOG_VALUE);
   }
 
   /** Deletes a row from a shadow table that no statement can see yet. */
@@ -312,7 +312,7 @@ export class TableWriter {
     if (this.codec.arrays.length > 0) this.#changeElements(session, change, { entries, given, taken });
     if (given.length === 0 && taken.length === 0) return change;
     const locked = given.length === 0 ? undefined : this.#lock(session, given);
-    return chain(locked, () => chain(this.#claim(session, after, taken), () => change));
+    return chain(locked, () => chain(this.#lockUniqueKeys(session, after, taken), () => change));
   }
 
   /** Adds the entry changes for array elements that are added, removed or point to a new handle. */
@@ -360,14 +360,14 @@ export class TableWriter {
     for (let at = first; at < rows.length; at += KEYS_PER_LOCK) {
       const next = at + KEYS_PER_LOCK;
       const some = rows.length <= KEYS_PER_LOCK ? rows : rows.slice(at, next);
-      const removed = this.#removeTogether(session, some);
+      const removed = this.#removeBatch(session, some);
       if (next >= rows.length) return removed;
       const pending = isPromise(removed) ? removed : session.evaluation.yieldIfDue?.();
       if (pending !== undefined) return pending.then(() => this.remove(session, rows, next));
     }
   }
 
-  #removeTogether(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
+  #removeBatch(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
     const keys = this.codec.hasUniqueIndex ? rows.flatMap((row) => this.heldKeys(session, row)) : [];
     const locked = keys.length === 0 ? undefined : this.#lock(session, keys);
     return chain(locked, () => {
@@ -412,7 +412,7 @@ export class TableWriter {
     { all, isKept }: { readonly all: boolean; readonly isKept: boolean },
   ): Promise<Conflict[]> {
     const { transaction, locks } = session;
-    const read = isKept && locks.hasSharedLocks && !this.#isOwn ? claimOrShare : claimAndRead;
+    const read = isKept && locks.hasSharedLocks && !this.#isTemporary ? lockNewOrShareExisting : lockAndRead;
     const conflicts: Conflict[] = [];
     // Each element of an array may conflict with another row.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
@@ -427,7 +427,7 @@ export class TableWriter {
       const isUnfinished = index !== undefined && index.index.state !== 'public';
       if (isUnfinished && conflicts.some((conflict) => conflict.handle === handle)) continue;
       if (isUnfinished) throw this.dupEntry(row, index);
-      const record = index === undefined && read === claimAndRead ? value : undefined;
+      const record = index === undefined && read === lockAndRead ? value : undefined;
       conflicts.push({ handle, record, isLast: index === lastUnique, error: () => this.dupEntry(row, index) });
       if (!all) break;
     }
@@ -499,14 +499,14 @@ export class TableWriter {
   }
 
   /** Locks the keys and makes sure that no row has them. */
-  #claim(session: WriteSession, row: StoredRow, keys: readonly UniqueKey[]): ValueOrPromise<void> {
+  #lockUniqueKeys(session: WriteSession, row: StoredRow, keys: readonly UniqueKey[]): ValueOrPromise<void> {
     const open: Key[] = [];
     for (const [i, { key, index }] of keys.entries()) {
       const buffered = session.transaction.buffered(key);
       if (buffered === undefined) open.push(key);
       else if (buffered !== null) {
         // A row of this transaction has the key, but a duplicate on an earlier key is reported first.
-        const earlier = open.length === 0 ? undefined : this.#claim(session, row, keys.slice(0, i));
+        const earlier = open.length === 0 ? undefined : this.#lockUniqueKeys(session, row, keys.slice(0, i));
         return chain(earlier, () => {
           throw this.dupEntry(row, index);
         });
@@ -517,10 +517,10 @@ export class TableWriter {
       if (!(error instanceof TransactionError)) throw error;
       // The key is newer than the transaction. Running the whole statement again would repeat its side effects.
       if (error.kind === 'write-conflict' && session.locks.isStale)
-        return chain(session.locks.refresh(), () => this.#claim(session, row, keys));
+        return chain(session.locks.refresh(), () => this.#lockUniqueKeys(session, row, keys));
       if (error.kind !== 'key-exists') throw error;
       const taken = keys.find(({ key }) => key === error.key) ?? keys.find(({ key }) => open.includes(key));
-      return chain(taken && shareDuplicate(session, taken.key), () => {
+      return chain(taken && shareLockDuplicate(session, taken.key), () => {
         throw this.dupEntry(row, taken?.index);
       });
     };
@@ -556,7 +556,7 @@ export class TableWriter {
   }
 }
 
-function isTaken(key: Key): TransactionError {
+function keyExistsError(key: Key): TransactionError {
   return new TransactionError('write-conflict', 'an earlier row of the statement has the same unique key', key);
 }
 

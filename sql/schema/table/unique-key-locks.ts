@@ -7,14 +7,14 @@ import { changedWhileLocking, type StatementLocks } from './statement-locks.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** Locks the key exclusively and returns its value, for a statement that changes the row which has the key. */
-export async function claimAndRead(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
+export async function lockAndRead(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
   const { transaction, forUpdateTs, waitTimeoutMs, readsMore } = locks;
   const options = { forUpdateTs, waitTimeoutMs, returnValues: true, failsIfChanged: readsMore };
   return (await transaction.lockKeys([key], options)).values.get(key);
 }
 
-/** Like `claimAndRead`, but a key that exists gets a shared lock, for a statement that leaves its row alone. */
-export async function claimOrShare(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
+/** Like `lockAndRead`, but a key that exists gets a shared lock, for a statement that leaves its row alone. */
+export async function lockNewOrShareExisting(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
   const { transaction, waitTimeoutMs } = locks;
   const shared = locks.sharedValue(key);
   if (shared !== undefined) return shared;
@@ -39,7 +39,7 @@ export async function claimOrShare(locks: StatementLocks, key: Key): Promise<Uin
 }
 
 /** Keeps the key that has caused error 1062 until the transaction ends, so that the client can still read its row. */
-export function shareDuplicate({ locks, statement }: WriteSession, key: Key): ValueOrPromise<void> {
+export function shareLockDuplicate({ locks, statement }: WriteSession, key: Key): ValueOrPromise<void> {
   if (statement.transaction.isAutocommit || !locks.protectsRanges) return undefined;
   const { transaction, forUpdateTs, waitTimeoutMs } = locks;
   if (locks.hasSharedLocks) return locks.shareKeys([key], waitTimeoutMs);

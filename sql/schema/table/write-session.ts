@@ -6,7 +6,7 @@
 import type { Key, Ts } from '../../../base/index.ts';
 import type { EvaluationContext, TableInfo, TimeZone } from '../../../engine/index.ts';
 import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
-import type { ChangeNotes, NotedSession } from '../../statement/binlog-metadata.ts';
+import type { ChangeMetadata, SessionMetadata } from '../../statement/binlog-metadata.ts';
 import type { RowCounts, StatementContext } from '../../statement/statement-context.ts';
 import { binlogNoteKey, writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { StatementLocks } from './statement-locks.ts';
@@ -43,13 +43,13 @@ export class WriteSession {
   #hasChanged: boolean;
   #firstOrder: StatementOrder = 0;
   #lastOrder: StatementOrder = 0;
-  #notes: ChangeNotes | undefined;
+  #notes: ChangeMetadata | undefined;
   #repeatsOrder = false;
   #keptOrder: StatementOrder | undefined;
-  #session: NotedSession | undefined;
+  #session: SessionMetadata | undefined;
   #checksForeignKeys: boolean | undefined;
   /** The statement's binlog metadata, if it overrides the session's. */
-  #about: ChangeNotes['statement'];
+  #statementMetadata: ChangeMetadata['statement'];
   #steps = 0;
   #rowsPerCheck = 2;
 
@@ -83,7 +83,7 @@ export class WriteSession {
    */
   skipForeignKeys(): void {
     this.#checksForeignKeys = false;
-    this.#about = { kind: 'statement', ...this.statement.changeNotes?.statement, skipsForeignKeys: true };
+    this.#statementMetadata = { kind: 'statement', ...this.statement.changeNotes?.statement, skipsForeignKeys: true };
   }
 
   /** Changes a table's estimated row count. A rollback undoes the change. */
@@ -101,16 +101,16 @@ export class WriteSession {
     if (note?.statement?.rowImage === undefined || note.session?.tellsWrites !== true) return;
     // Triggers and functions share this statement's record, and may assign other columns.
     if (this.statement.outermost?.lockedTables !== undefined) return;
-    const about = this.#about ?? note.statement;
+    const about = this.#statementMetadata ?? note.statement;
     const ids = offsets === undefined ? 'all' : Array.from(offsets, (offset) => table.columns[offset]?.id ?? 0);
-    this.#about = { ...about, ...(inserts ? { inserts } : {}), given: { ...about.given, [table.id]: ids } };
+    this.#statementMetadata = { ...about, ...(inserts ? { inserts } : {}), given: { ...about.given, [table.id]: ids } };
   }
 
   /** Records that the statement may replace rows of a table that foreign keys reference. */
   replaces(): void {
     const note = this.statement.changeNotes;
     if (note?.session?.tellsWrites !== true) return;
-    this.#about = { kind: 'statement', ...(this.#about ?? note.statement), replaces: true };
+    this.#statementMetadata = { kind: 'statement', ...(this.#statementMetadata ?? note.statement), replaces: true };
   }
 
   /**
@@ -144,7 +144,7 @@ export class WriteSession {
       this.#cascade.last = this.#lastOrder;
     }
     // Write the metadata with the first change, and again if IGNORE has rolled both back.
-    if (this.#notes !== undefined && this.#lastOrder === this.#firstOrder + 1) this.#writeNotes(this.#notes);
+    if (this.#notes !== undefined && this.#lastOrder === this.#firstOrder + 1) this.#writeBinlogMetadata(this.#notes);
     return this.#lastOrder;
   }
 
@@ -202,13 +202,13 @@ export class WriteSession {
     this.#keptOrder = order;
   }
 
-  #writeNotes({ transaction, statement }: ChangeNotes): void {
+  #writeBinlogMetadata({ transaction, statement }: ChangeMetadata): void {
     const session = this.#session;
     if (session?.number === 0 && this.transaction.activity?.writeCount === 0)
       writeBinlogNote(this.transaction, this.#firstOrder, { kind: 'begin', settings: session.settings });
     if (transaction !== undefined) writeBinlogNote(this.transaction, 0, transaction);
     const locked = this.#notes?.session?.tellsLocked === true ? this.statement.outermost?.lockedTables : undefined;
-    const about = this.#about ?? statement;
+    const about = this.#statementMetadata ?? statement;
     if (locked !== undefined)
       writeBinlogNote(this.transaction, this.#firstOrder, { kind: 'statement', ...about, locked });
     else if (about !== undefined) writeBinlogNote(this.transaction, this.#firstOrder, about);

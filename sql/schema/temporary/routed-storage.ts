@@ -40,31 +40,31 @@ function isTemporary(key: Key | undefined): boolean {
 
 class RoutedReader implements Reader {
   readonly #main: Reader;
-  readonly #own: Reader;
+  readonly #temporary: Reader;
 
   constructor(main: Reader, own: Reader) {
     this.#main = main;
-    this.#own = own;
+    this.#temporary = own;
   }
 
-  #of(key: Key | undefined): Reader {
-    return isTemporary(key) ? this.#own : this.#main;
+  #routeFor(key: Key | undefined): Reader {
+    return isTemporary(key) ? this.#temporary : this.#main;
   }
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    return this.#of(key).get(key);
+    return this.#routeFor(key).get(key);
   }
 
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#of(keys[0]).batchGet(keys, maxBytes);
+    return this.#routeFor(keys[0]).batchGet(keys, maxBytes);
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    return this.#of(range.start).scan(range, options);
+    return this.#routeFor(range.start).scan(range, options);
   }
 
   select(request: DagSelect): DagStream | undefined {
-    return this.#of(request.ranges[0]?.start).select?.(request);
+    return this.#routeFor(request.ranges[0]?.start).select?.(request);
   }
 }
 
@@ -73,14 +73,14 @@ export class RoutedStorage implements Storage {
   readonly pushesDown: boolean;
   readonly coprocessor: Storage['coprocessor'];
   readonly #main: Storage;
-  readonly #own: TemporaryStorage;
+  readonly #temporary: TemporaryStorage;
 
   constructor(main: Storage, own: TemporaryStorage) {
     this.isTikv = main.isTikv === true;
     this.pushesDown = main.pushesDown === true;
     this.coprocessor = main.coprocessor;
     this.#main = main;
-    this.#own = own;
+    this.#temporary = own;
   }
 
   currentTs(): ValueOrPromise<Ts> {
@@ -89,7 +89,7 @@ export class RoutedStorage implements Storage {
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
     const main = this.#main.snapshot(ts, reads);
-    return Object.assign(new RoutedReader(main, this.#own.snapshot(ts)), { ts, hold: () => main.hold() });
+    return Object.assign(new RoutedReader(main, this.#temporary.snapshot(ts)), { ts, hold: () => main.hold() });
   }
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {
@@ -98,16 +98,16 @@ export class RoutedStorage implements Storage {
 
   /** Extends a running cluster transaction to the session's temporary tables. */
   join(transaction: Transaction): Transaction {
-    return new RoutedTransaction(transaction, this.#own.begin(transaction.startTs, transaction));
+    return new RoutedTransaction(transaction, this.#temporary.begin(transaction.startTs, transaction));
   }
 
   /** Extends a reader to the session's temporary tables. */
   joinReader(reader: Reader): Reader {
-    return new RoutedReader(reader, this.#own.begin(this.#own.currentTs(), { mode: 'pessimistic' }));
+    return new RoutedReader(reader, this.#temporary.begin(this.#temporary.currentTs(), { mode: 'pessimistic' }));
   }
 
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
-    return isTemporary(key) ? this.#own.getLatest(key) : this.#main.getLatest(key, checkInterrupted);
+    return isTemporary(key) ? this.#temporary.getLatest(key) : this.#main.getLatest(key, checkInterrupted);
   }
 
   newBackOff(): ConflictBackOff | undefined {
@@ -119,11 +119,11 @@ export class RoutedStorage implements Storage {
   }
 
   destroyRange(range: KeyRange): Promise<void> {
-    return (isTemporary(range.start) ? this.#own : this.#main).destroyRange(range);
+    return (isTemporary(range.start) ? this.#temporary : this.#main).destroyRange(range);
   }
 
   close(): Promise<void> {
-    return this.#own.close();
+    return this.#temporary.close();
   }
 }
 
@@ -142,7 +142,7 @@ export function changesCluster(transaction: Transaction): boolean {
 
 class RoutedTransaction extends RoutedReader implements Transaction {
   readonly #main: Transaction;
-  readonly #own: TemporaryTransaction;
+  readonly #temporary: TemporaryTransaction;
   #marks: Mark[] = [];
   /** The number of discarded checkpoints. */
   #forgotten = 0;
@@ -150,7 +150,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   constructor(main: Transaction, own: TemporaryTransaction) {
     super(main, own);
     this.#main = main;
-    this.#own = own;
+    this.#temporary = own;
   }
 
   get startTs(): Ts {
@@ -166,7 +166,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   }
 
   get isDirty(): boolean {
-    return this.#main.isDirty || this.#own.isDirty;
+    return this.#main.isDirty || this.#temporary.isDirty;
   }
 
   get changesCluster(): boolean {
@@ -174,11 +174,11 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   }
 
   get sizeBytes(): number {
-    return this.#main.sizeBytes + this.#own.sizeBytes;
+    return this.#main.sizeBytes + this.#temporary.sizeBytes;
   }
 
-  #of(key: Key | undefined): Transaction {
-    return isTemporary(key) ? this.#own : this.#main;
+  #routeFor(key: Key | undefined): Transaction {
+    return isTemporary(key) ? this.#temporary : this.#main;
   }
 
   shareKeys(): void {
@@ -186,7 +186,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   }
 
   currentReader(forUpdateTs: Ts): Reader {
-    return new RoutedReader(this.#main.currentReader(forUpdateTs), this.#own);
+    return new RoutedReader(this.#main.currentReader(forUpdateTs), this.#temporary);
   }
 
   beginStatement(sessionKind?: number): StatementOrder {
@@ -198,35 +198,35 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   }
 
   put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
-    return this.#of(key).put(key, value, order);
+    return this.#routeFor(key).put(key, value, order);
   }
 
   insert(key: Key, value: Uint8Array, order?: StatementOrder): void {
-    this.#of(key).insert(key, value, order);
+    this.#routeFor(key).insert(key, value, order);
   }
 
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
-    return this.#of(key).delete(key, order);
+    return this.#routeFor(key).delete(key, order);
   }
 
   buffered(key: Key): Uint8Array | null | undefined {
-    return this.#of(key).buffered(key);
+    return this.#routeFor(key).buffered(key);
   }
 
   writes(range: KeyRange): Iterable<readonly [Key, EarlierWrite]> {
-    return this.#of(range.start).writes?.(range) ?? [];
+    return this.#routeFor(range.start).writes?.(range) ?? [];
   }
 
   lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult> {
-    return this.#of(keys[0]).lockKeys(keys, options);
+    return this.#routeFor(keys[0]).lockKeys(keys, options);
   }
 
   unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
-    return this.#of(keys[0]).unlockLast?.(keys);
+    return this.#routeFor(keys[0]).unlockLast?.(keys);
   }
 
   holdsLock(key: Key): boolean {
-    return this.#of(key).holdsLock?.(key) ?? true;
+    return this.#routeFor(key).holdsLock?.(key) ?? true;
   }
 
   /** Temporary tables need no range locks. */
@@ -253,25 +253,25 @@ class RoutedTransaction extends RoutedReader implements Transaction {
       this.#forgotten += this.#marks.length;
       this.#marks = [];
     }
-    this.#marks.push({ main: this.#main.checkpoint(isOnly), own: this.#own.checkpoint() });
+    this.#marks.push({ main: this.#main.checkpoint(isOnly), own: this.#temporary.checkpoint() });
     return (FIRST_MARK + this.#forgotten + this.#marks.length - 1) as Checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
     const mark = this.#marks[checkpoint - FIRST_MARK - this.#forgotten];
     this.#main.rollbackTo(mark?.main ?? checkpoint);
-    this.#own.rollbackTo(mark?.own ?? (0 as Checkpoint));
+    this.#temporary.rollbackTo(mark?.own ?? (0 as Checkpoint));
   }
 
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
     const undo = (error: unknown): never => {
-      this.#own.rollback();
+      this.#temporary.rollback();
       throw error;
     };
     try {
       const committed = this.#main.commit();
       const keep = (answer: { readonly commitTs: Ts }): { readonly commitTs: Ts } => {
-        this.#own.commit();
+        this.#temporary.commit();
         return answer;
       };
       return committed instanceof Promise ? committed.then(keep, undo) : keep(committed);
@@ -285,13 +285,13 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   }
 
   endPrepared(isCommitted: boolean): void {
-    if (isCommitted) this.#own.commit();
-    else this.#own.rollback();
+    if (isCommitted) this.#temporary.commit();
+    else this.#temporary.rollback();
     this.#main.endPrepared?.(isCommitted);
   }
 
   rollback(): ValueOrPromise<void> {
-    this.#own.rollback();
+    this.#temporary.rollback();
     return this.#main.rollback();
   }
 }

@@ -9,7 +9,7 @@ import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 
 /** Smaller skew is normal: a new PD leader starts up to 3 seconds ahead. */
 export const MAX_SKEW_MS = 5000;
-const MAX_STRETCHES = 16;
+const MAX_INTERVALS = 16;
 const MAX_SAMPLE_MS = 2000;
 const SAMPLE_ATTEMPTS = 3;
 
@@ -28,12 +28,12 @@ export function isSkewed(sample: ClockSample): boolean {
   return Math.abs(skewOf(sample)) > MAX_SKEW_MS;
 }
 
-function hasLeapt(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'timestampMs'): boolean {
+function hasClockJumped(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'timestampMs'): boolean {
   const elapsedMs = after.monotonicMs - before.monotonicMs;
   return Math.abs(after[clock] - before[clock] - elapsedMs) > MAX_SKEW_MS + CATCH_UP_SHARE * elapsedMs;
 }
 
-interface Stretch {
+interface JumpFreeInterval {
   /** The monotonic time of the last sample before the interval, or of the process start. */
   readonly afterMs: number;
   readonly first: ClockSample;
@@ -47,7 +47,7 @@ export class ClockSkew {
   #steadySince: ClockSample | undefined;
   readonly #startedMs: number;
   /** The intervals in which timestamps did not jump, oldest first. */
-  readonly #stretches: Stretch[] = [];
+  readonly #intervals: JumpFreeInterval[] = [];
 
   constructor(clock: Clock, storage: Pick<Storage, 'currentTs'>) {
     this.#clock = clock;
@@ -86,10 +86,10 @@ export class ClockSkew {
   #take(sample: ClockSample): ClockSample {
     const last = this.#last;
     this.#last = sample;
-    const timestampsLeapt = last === undefined || hasLeapt(last, sample, 'timestampMs');
-    if (timestampsLeapt) this.#stretches.push({ afterMs: last?.monotonicMs ?? this.#startedMs, first: sample });
-    if (this.#stretches.length > MAX_STRETCHES) this.#stretches.shift();
-    if (timestampsLeapt || hasLeapt(last, sample, 'wallMs') || isSkewed(last) !== isSkewed(sample)) {
+    const timestampsLeapt = last === undefined || hasClockJumped(last, sample, 'timestampMs');
+    if (timestampsLeapt) this.#intervals.push({ afterMs: last?.monotonicMs ?? this.#startedMs, first: sample });
+    if (this.#intervals.length > MAX_INTERVALS) this.#intervals.shift();
+    if (timestampsLeapt || hasClockJumped(last, sample, 'wallMs') || isSkewed(last) !== isSkewed(sample)) {
       this.#steadySince = sample;
     }
     return sample;
@@ -101,7 +101,7 @@ export class ClockSkew {
    */
   onsetMs(now: ClockSample): number {
     let onsetMs = now.monotonicMs;
-    for (const { afterMs, first } of this.#stretches.toReversed()) {
+    for (const { afterMs, first } of this.#intervals.toReversed()) {
       if (!isSkewed({ ...first, wallMs: now.wallMs - (now.monotonicMs - first.monotonicMs) })) break;
       onsetMs = afterMs;
     }

@@ -48,15 +48,15 @@ export interface ClusterLocksOptions {
 export class ClusterLocks {
   readonly #options: ClusterLocksOptions;
   /** The locks whose record this gateway owns or is writing. */
-  readonly #held = new Set<string>();
+  readonly #heldLockNames = new Set<string>();
   /** The locks for which the first connection in the local queue is competing. */
-  readonly #asking = new Set<string>();
+  readonly #pendingLockNames = new Set<string>();
   readonly #waits: UserLockWaits;
 
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
     this.#waits = new UserLockWaits({ ...options, holderIn: (reader, name) => this.#holderIn(reader, name) });
-    options.gateways.onLost(() => this.#lost());
+    options.gateways.onLost(() => this.#onLeaseLost());
   }
 
   /** Returns 1 if the lock was acquired, and 0 on timeout or abort. Throws 3058 if waiting would be a deadlock. */
@@ -83,34 +83,34 @@ export class ClusterLocks {
       await this.#beginWait(name, connectionId);
       if (signal.aborted) return 0;
       const isFirst =
-        local.tryTake(name, connectionId) || (await this.#waitHere(name, connectionId, timeoutMs, signal));
+        local.tryTake(name, connectionId) || (await this.#waitLocally(name, connectionId, timeoutMs, signal));
       if (!isFirst) return 0;
     }
     if (isOwn) return 1;
-    this.#asking.add(name);
+    this.#pendingLockNames.add(name);
     let isGranted = false;
     try {
-      isGranted = await this.#claimUntil(deadlineMs, name, connectionId, signal);
+      isGranted = await this.#acquireUntil(deadlineMs, name, connectionId, signal);
     } finally {
-      this.#asking.delete(name);
+      this.#pendingLockNames.delete(name);
       if (!isGranted) local.release(name, connectionId);
     }
     return isGranted ? 1 : 0;
   }
 
-  async #claimUntil(deadlineMs: number, name: string, connectionId: number, signal: AbortSignal): Promise<boolean> {
+  async #acquireUntil(deadlineMs: number, name: string, connectionId: number, signal: AbortSignal): Promise<boolean> {
     const { env } = this.#options;
-    while (!(await this.#claim(name, connectionId))) {
+    while (!(await this.#tryAcquire(name, connectionId))) {
       if (signal.aborted || env.clock.monotonicMs() >= deadlineMs) return false;
       await this.#beginWait(name, connectionId);
       await pause(env.timers, POLL_MS);
     }
-    if (signal.aborted) await this.#giveUp(name);
+    if (signal.aborted) await this.#releaseLock(name);
     return !signal.aborted;
   }
 
   /** Waits until the connection is first in this gateway's queue. */
-  #waitHere(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
+  #waitLocally(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     const { env, local } = this.#options;
     return new Promise((resolve) => {
       const giveUp = local.wait(name, connectionId, () => settle(true));
@@ -127,7 +127,7 @@ export class ClusterLocks {
   }
 
   /** Writes the lock record. Returns false if another gateway holds the lock. */
-  async #claim(name: string, connectionId: number): Promise<boolean> {
+  async #tryAcquire(name: string, connectionId: number): Promise<boolean> {
     const { storage } = this.#options;
     const key = lockKey(name);
     if (this.#isForeign(await storage.getLatest(key)) && (await this.holder(name)) !== null) {
@@ -135,7 +135,7 @@ export class ClusterLocks {
     }
     let isTaken = false;
     let registered: Ts | undefined;
-    this.#held.add(name);
+    this.#heldLockNames.add(name);
     try {
       await inTransaction(storage, async (transaction) => {
         const { gatewayId, registeredTs } = this.#options.gateways;
@@ -147,13 +147,13 @@ export class ClusterLocks {
         transaction.put(key, encodeRecord(record));
       });
     } catch (error) {
-      this.#held.delete(name);
+      this.#heldLockNames.delete(name);
       // The registration was lost meanwhile, so a record written under it is void.
       if (error instanceof TransactionError && error.kind === 'schema-changed') return false;
       throw error;
     }
     if (!isTaken && registered === this.#options.gateways.registeredTs) return true;
-    this.#held.delete(name);
+    this.#heldLockNames.delete(name);
     return false;
   }
 
@@ -171,7 +171,7 @@ export class ClusterLocks {
     const stored = await reader.get(lockKey(name));
     if (stored === undefined) return null;
     const { gatewayId, registeredTs, connectionId } = decodeRecord<LockRecord>(stored);
-    if (gatewayId === this.#options.gateways.gatewayId && !this.#held.has(name)) return null;
+    if (gatewayId === this.#options.gateways.gatewayId && !this.#heldLockNames.has(name)) return null;
     const gateway = await reader.get(gatewayKey(gatewayId));
     if (gateway === undefined || `${decodeGateway(gateway).registeredTs}` !== registeredTs) return null;
     return connectionId;
@@ -181,7 +181,7 @@ export class ClusterLocks {
   async release(name: string, connectionId: number): Promise<number | null> {
     const { local } = this.#options;
     if (local.holder(name) !== connectionId) return (await this.holder(name)) === null ? null : 0;
-    if (local.count(name) === 1) await this.#giveUp(name);
+    if (local.count(name) === 1) await this.#releaseLock(name);
     return local.release(name, connectionId);
   }
 
@@ -190,16 +190,16 @@ export class ClusterLocks {
     const { local } = this.#options;
     let released = 0;
     for (const name of local.namesOf(connectionId)) {
-      if (this.#asking.has(name)) continue;
-      await this.#giveUp(name);
+      if (this.#pendingLockNames.has(name)) continue;
+      await this.#releaseLock(name);
       for (let count = local.count(name); count > 0; count--) released += local.release(name, connectionId) ?? 0;
     }
     return released;
   }
 
   /** Deletes the lock record. A failure is retried in the background, because other connections may be waiting. */
-  async #giveUp(name: string): Promise<void> {
-    if (!this.#held.delete(name)) return;
+  async #releaseLock(name: string): Promise<void> {
+    if (!this.#heldLockNames.delete(name)) return;
     try {
       await this.#remove(name);
     } catch (error) {
@@ -211,7 +211,7 @@ export class ClusterLocks {
   async #removeLater(name: string): Promise<void> {
     const { env, gateways } = this.#options;
     const { registeredTs } = gateways;
-    while (!this.#held.has(name) && gateways.registeredTs === registeredTs && gateways.isRegistered) {
+    while (!this.#heldLockNames.has(name) && gateways.registeredTs === registeredTs && gateways.isRegistered) {
       await pause(env.timers, RETRY_MS);
       const isRemoved = await this.#remove(name).then(
         () => true,
@@ -225,19 +225,19 @@ export class ClusterLocks {
     const { storage, gateways } = this.#options;
     await inTransaction(storage, async (transaction) => {
       const stored = await transaction.get(lockKey(name));
-      if (stored === undefined || this.#held.has(name)) return;
+      if (stored === undefined || this.#heldLockNames.has(name)) return;
       if (decodeRecord<LockRecord>(stored).gatewayId === gateways.gatewayId) transaction.delete(lockKey(name));
     });
   }
 
-  #lost(): boolean {
+  #onLeaseLost(): boolean {
     const { local, cut } = this.#options;
-    const hadLocks = this.#held.size > 0;
-    for (const name of this.#held) {
+    const hadLocks = this.#heldLockNames.size > 0;
+    for (const name of this.#heldLockNames) {
       const connectionId = local.holder(name);
       if (connectionId !== null) cut(connectionId);
     }
-    this.#held.clear();
+    this.#heldLockNames.clear();
     return hadLocks;
   }
 }

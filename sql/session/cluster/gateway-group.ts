@@ -23,7 +23,7 @@ import type { ClusterMembers, DetailRequest, MemberReport } from './cluster-memb
 const SERVER_SHIFT = 2 ** 21;
 const MAX_LOCAL_ID = 2 ** 20 - 1;
 /** The timeout for a response from another gateway. */
-const ANSWER_MS = 3000;
+const RPC_TIMEOUT_MS = 3000;
 /** How long a starting gateway waits for the global variables of the others. */
 const START_MS = 1000;
 const MAX_LISTED = 4096;
@@ -42,7 +42,7 @@ export interface ProcessEntry {
   readonly info: string | null;
 }
 
-type Question =
+type GatewayRequest =
   | { readonly kind: 'kill'; readonly connectionId: number; readonly target: 'connection' | 'query' }
   | { readonly kind: 'processes' }
   | { readonly kind: 'transactions'; readonly options: ReportOptions }
@@ -92,7 +92,7 @@ export class GatewayGroup {
   constructor(sync: SchemaSync, local: GatewayParts) {
     this.#sync = sync;
     this.#local = local;
-    sync.rpc.serve((body) => this.#answer(body as Question));
+    sync.rpc.serve((body) => this.#handleRequest(body as GatewayRequest));
   }
 
   /** This gateway's id in the cluster's records. */
@@ -123,15 +123,15 @@ export class GatewayGroup {
     const serverId = Math.floor(connectionId / SERVER_SHIFT);
     const gateway = (await this.#sync.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#sync.gatewayId) throw sqlErrors.noSuchThread(connectionId);
-    const question: Question = { kind: 'kill', connectionId, target };
-    const isKilled = await this.#sync.rpc.ask(gateway.gatewayId, question, ANSWER_MS);
+    const question: GatewayRequest = { kind: 'kill', connectionId, target };
+    const isKilled = await this.#sync.rpc.ask(gateway.gatewayId, question, RPC_TIMEOUT_MS);
     if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
   }
 
   /** Returns the connections of all responding gateways, each with its gateway's address. */
   async processes(): Promise<readonly (ProcessEntry & { readonly instance: string })[]> {
-    const lists = await this.#askAll<readonly ProcessEntry[]>({ kind: 'processes' });
+    const lists = await this.#broadcast<readonly ProcessEntry[]>({ kind: 'processes' });
     return lists
       .flatMap(([address, list]) => list.map((entry) => ({ ...entry, instance: address })))
       .sort((left, right) => left.id - right.id);
@@ -139,23 +139,23 @@ export class GatewayGroup {
 
   /** Returns the open transactions of the other gateways that respond. */
   async otherTransactions(options: ReportOptions): Promise<readonly TransactionReport[]> {
-    const lists = await this.#askAll<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
+    const lists = await this.#broadcast<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
     return lists.flatMap(([, list]) => list);
   }
 
   /** Returns the latest deadlock of each other gateway. */
   async deadlocks(): Promise<readonly Deadlock[]> {
-    return (await this.#askAll<readonly Deadlock[]>({ kind: 'deadlock' }, false)).flatMap(([, list]) => list);
+    return (await this.#broadcast<readonly Deadlock[]>({ kind: 'deadlock' }, false)).flatMap(([, list]) => list);
   }
 
   /** Returns the replicas that are registered with any gateway. */
   async replicas(): Promise<readonly RegisteredReplica[]> {
-    return (await this.#askAll<readonly RegisteredReplica[]>({ kind: 'replicas' })).flatMap(([, list]) => list);
+    return (await this.#broadcast<readonly RegisteredReplica[]>({ kind: 'replicas' })).flatMap(([, list]) => list);
   }
 
   /** Returns each gateway's report. For one that does not respond, only the address is known. */
   async reports(request?: DetailRequest): Promise<readonly MemberReport[]> {
-    const lists = await this.#askAll<readonly MemberReport[]>({ kind: 'reports', request });
+    const lists = await this.#broadcast<readonly MemberReport[]>({ kind: 'reports', request });
     return lists.map(([instance, [report]]) => {
       const unknown = { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [] };
       return { ...unknown, ...report, isDown: report === undefined, type: 'tidb', instance };
@@ -164,13 +164,13 @@ export class GatewayGroup {
 
   /** Returns the most recent slow statements of each gateway. */
   async slowStatements(): Promise<readonly (SlowStatement & { readonly instance: string })[]> {
-    const lists = await this.#askAll<readonly SlowStatement[]>({ kind: 'slow-statements' });
+    const lists = await this.#broadcast<readonly SlowStatement[]>({ kind: 'slow-statements' });
     return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
   }
 
   /** Closes the replica's stale connections on other gateways. */
   async announceReplica({ uuid, serverId }: ReplicaIdentity): Promise<void> {
-    await this.#askAll({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
+    await this.#broadcast({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
   }
 
   /**
@@ -181,18 +181,18 @@ export class GatewayGroup {
     const { gatewayId: own } = this.#sync;
     const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
     const answers = others.map(async ({ gatewayId }) => {
-      const list = await this.#sync.rpc.ask(gatewayId, { kind: 'globals' } satisfies Question, ANSWER_MS);
+      const list = await this.#sync.rpc.ask(gatewayId, { kind: 'globals' } satisfies GatewayRequest, RPC_TIMEOUT_MS);
       if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
       return list as (readonly [name: string, value: string])[];
     });
     const taken = Promise.any(answers).then((values) => {
       // A value that was received or set in the meantime is newer.
-      for (const [name, value] of values) if (!this.#globals.has(name)) this.#take(name, value);
+      for (const [name, value] of values) if (!this.#globals.has(name)) this.#applyGlobal(name, value);
     }, reportIfBug);
     await within(timers, START_MS, taken);
   }
 
-  #take(name: string, value: string): void {
+  #applyGlobal(name: string, value: string): void {
     this.#remember(name, value);
     this.#local.setGlobal(name, value);
   }
@@ -205,15 +205,15 @@ export class GatewayGroup {
   /** Propagates a SET GLOBAL. Resolves when every responding gateway has applied it. */
   async broadcastGlobal(name: string, value: string): Promise<void> {
     this.#remember(name, value);
-    await this.#askAll({ kind: 'set-global', name, value }, false);
+    await this.#broadcast({ kind: 'set-global', name, value }, false);
   }
 
   /**
    * Sends a request to all gateways and returns their lists by address. Earlier versions that do not know the request
    * give an empty list.
    */
-  async #askAll<List extends readonly unknown[]>(
-    question: Question,
+  async #broadcast<List extends readonly unknown[]>(
+    question: GatewayRequest,
     isForAll = true,
   ): Promise<(readonly [address: string, list: List])[]> {
     const isOwn = ({ gatewayId }: { readonly gatewayId: string }): boolean => gatewayId === this.#sync.gatewayId;
@@ -224,8 +224,8 @@ export class GatewayGroup {
       gateways.map(async (gateway) => {
         const { gatewayId, address } = gateway;
         const list = isOwn(gateway)
-          ? await this.#answer(question)
-          : await this.#sync.rpc.ask(gatewayId, question, ANSWER_MS);
+          ? await this.#handleRequest(question)
+          : await this.#sync.rpc.ask(gatewayId, question, RPC_TIMEOUT_MS);
         return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
       }),
     );
@@ -244,7 +244,7 @@ export class GatewayGroup {
     return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_LISTED_CHARACTERS) }));
   }
 
-  #answer(question: Question): unknown {
+  #handleRequest(question: GatewayRequest): unknown {
     const { processes, replicas, members, deadlocks, clock } = this.#local;
     if (question.kind === 'processes') return this.#list();
     if (question.kind === 'transactions')
@@ -255,7 +255,7 @@ export class GatewayGroup {
     if (question.kind === 'slow-statements') return this.#slowStatements();
     if (question.kind === 'globals') return [...this.#globals];
     if (question.kind === 'set-global') {
-      this.#take(question.name, question.value);
+      this.#applyGlobal(question.name, question.value);
       return true;
     }
     if (question.kind === 'replica-moved') {

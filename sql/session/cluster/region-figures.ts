@@ -5,9 +5,9 @@ import type { RegionStatus } from '../../../tikv-lite/index.ts';
 const MEGABYTE = 1 << 20;
 
 /** A value is null if PD does not know it. */
-export type ShownFigures = Readonly<Record<'writtenBytes' | 'readBytes' | 'sizeMb' | 'keys', number | null>>;
+export type RegionMetrics = Readonly<Record<'writtenBytes' | 'readBytes' | 'sizeMb' | 'keys', number | null>>;
 
-export function shownFigures({ statistics, unknown }: RegionStatus): ShownFigures {
+export function regionMetrics({ statistics, unknown }: RegionStatus): RegionMetrics {
   const hasTraffic = unknown !== 'size-and-traffic';
   return {
     writtenBytes: hasTraffic ? statistics.bytesWritten : null,

@@ -17,7 +17,7 @@ interface Waiter {
 export class UserLocks {
   readonly #locks = new Map<string, Lock>();
   /** The lock that each waiting connection wants. */
-  readonly #wanted = new Map<number, string>();
+  readonly #awaitedLocks = new Map<number, string>();
 
   holder(name: string): number | null {
     return this.#locks.get(name)?.holder ?? null;
@@ -47,10 +47,10 @@ export class UserLocks {
   /** Returns whether the lock's holder waits for the connection, directly or through others. */
   wouldDeadlock(name: string, connectionId: number): boolean {
     let wanted: string | undefined = name;
-    for (let steps = 0; wanted !== undefined && steps <= this.#wanted.size; steps++) {
+    for (let steps = 0; wanted !== undefined && steps <= this.#awaitedLocks.size; steps++) {
       const holder = this.holder(wanted);
       if (holder === connectionId) return true;
-      wanted = holder === null ? undefined : this.#wanted.get(holder);
+      wanted = holder === null ? undefined : this.#awaitedLocks.get(holder);
     }
     return false;
   }
@@ -63,12 +63,12 @@ export class UserLocks {
     const waiting = this.#locks.get(name)?.waiting ?? [];
     const waiter: Waiter = { connectionId, grant };
     waiting.push(waiter);
-    this.#wanted.set(connectionId, name);
+    this.#awaitedLocks.set(connectionId, name);
     return () => {
       const at = waiting.indexOf(waiter);
       if (at < 0) return;
       waiting.splice(at, 1);
-      this.#wanted.delete(connectionId);
+      this.#awaitedLocks.delete(connectionId);
     };
   }
 
@@ -78,7 +78,7 @@ export class UserLocks {
     if (lock === undefined) return null;
     if (lock.holder !== connectionId) return 0;
     lock.count--;
-    if (lock.count === 0) this.#passOn(name, lock);
+    if (lock.count === 0) this.#grantToNextWaiter(name, lock);
     return 1;
   }
 
@@ -88,12 +88,12 @@ export class UserLocks {
     for (const [name, lock] of [...this.#locks]) {
       if (lock.holder !== connectionId) continue;
       released += lock.count;
-      this.#passOn(name, lock);
+      this.#grantToNextWaiter(name, lock);
     }
     return released;
   }
 
-  #passOn(name: string, lock: Lock): void {
+  #grantToNextWaiter(name: string, lock: Lock): void {
     const next = lock.waiting.shift();
     if (next === undefined) {
       this.#locks.delete(name);
@@ -101,7 +101,7 @@ export class UserLocks {
     }
     lock.holder = next.connectionId;
     lock.count = 1;
-    this.#wanted.delete(next.connectionId);
+    this.#awaitedLocks.delete(next.connectionId);
     next.grant();
   }
 }

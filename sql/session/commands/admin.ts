@@ -5,7 +5,7 @@ import type { AdminStatement } from '../../../parser/index.ts';
 import { cancelJob, runningJobsOf } from '../../schema/catalog/job-list.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { explainSchedule } from './placement.ts';
-import { answerRows, resultColumn, textColumn } from './rows.ts';
+import { resultColumn, sendRows, textColumn } from './rows.ts';
 import { adminCheck, adminChecksum } from './table-checks.ts';
 
 const DEFAULT_JOBS = 10;
@@ -56,7 +56,7 @@ export async function runAdmin(
     case 'cancel-ddl-jobs': {
       const rows: string[][] = [];
       for (const id of action.jobIds) rows.push([String(id), await cancelJob(session.server.storage, id)]);
-      return answerRows(session, CANCEL_COLUMNS, rows, answer);
+      return sendRows(session, CANCEL_COLUMNS, rows, answer);
     }
     case 'check-table':
       return adminCheck(session, action.tables, answer);
@@ -84,5 +84,5 @@ async function showOverview(session: Session, answer: Answer): Promise<void> {
   );
   const queries = jobs.map(({ query }) => query);
   const row = [session.planner.schema().version, owner, ownerAddress, described.join('; '), self, queries.join('\n')];
-  answerRows(session, OVERVIEW_COLUMNS, [row], answer);
+  sendRows(session, OVERVIEW_COLUMNS, [row], answer);
 }

@@ -13,7 +13,7 @@ import {
   TABLE_ERRORS,
   wrongPartitions,
 } from './maintenance-rows.ts';
-import { answerRows } from './rows.ts';
+import { sendRows } from './rows.ts';
 
 export async function runAnalyze(session: Session, statement: AnalyzeTable, answer: Answer): Promise<void> {
   const { histogram, tables, partitions } = statement;
@@ -34,7 +34,7 @@ export async function runAnalyze(session: Session, statement: AnalyzeTable, answ
       for (const [type, text] of messages) rows.push([name, operation, type, text]);
     }
   }
-  answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
+  sendRows(session, MAINTENANCE_COLUMNS, rows, answer);
 }
 
 /** Throws 1066 for a table that is named twice. */
@@ -104,7 +104,7 @@ async function changeHistograms(
   const wanted = new Map<number, string>();
   for (const { name: columnName } of histogram.columns) {
     const column = table.columns.find((each) => each.name.toLowerCase() === columnName.toLowerCase());
-    const refusal = refusalOf(table, column, columnName, histogram.action);
+    const refusal = histogramErrorOf(table, column, columnName, histogram.action);
     if (refusal !== undefined) messages.set(columnName, ['Error', refusal]);
     else if (column !== undefined) wanted.set(column.id, column.name);
   }
@@ -127,7 +127,7 @@ function droppedMessage(column: string, wasThere: boolean): MaintenanceMessage {
     : ['Error', `No histogram statistics found for column '${column}'.`];
 }
 
-function refusalOf(
+function histogramErrorOf(
   table: TableInfo,
   column: ColumnInfo | undefined,
   name: string,

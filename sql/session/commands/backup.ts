@@ -45,7 +45,7 @@ async function keyFileOf(session: Session, { options }: BackupStatement): Promis
   return String(given.value);
 }
 
-function countIn(options: Options, name: string, max: number): number | undefined {
+function countOption(options: Options, name: string, max: number): number | undefined {
   const value = options.get(name);
   if (value === undefined) return undefined;
   if (typeof value !== 'number' || value < 1 || value > max) throw sqlErrors.wrongValue(name.toUpperCase(), `${value}`);
@@ -79,9 +79,9 @@ export async function runBackup(session: Session, statement: BackupStatement, an
       return session.ok(answer);
     case 'backup': {
       const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
-      const rate = countIn(options, 'rate_limit', MEGABYTE);
+      const rate = countOption(options, 'rate_limit', MEGABYTE);
       const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
-      const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
+      const concurrency = countOption(options, 'concurrency', MAX_CONCURRENCY);
       const sinceMs = await lastBackupIn(session, options);
       for (const name of objects ?? []) requireStored(session, name);
       const made = await withSqlError(
@@ -92,10 +92,10 @@ export async function runBackup(session: Session, statement: BackupStatement, an
     }
     case 'restore': {
       const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid', 'backup_ts');
-      const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
+      const concurrency = countOption(options, 'concurrency', MAX_CONCURRENCY);
       const until = await untilOf(session, options);
       const backupTs = options.get('backup_ts');
-      const backupMs = backupTs === undefined ? undefined : (await momentOf(session, String(backupTs))).timeMs;
+      const backupMs = backupTs === undefined ? undefined : (await timestampOption(session, String(backupTs))).timeMs;
       const warn = (message: string): void =>
         session.state.warn({ level: 'Warning', errno: sqlErrors.recoveredDifferently(message).errno, message });
       const restore = { ...common, concurrency, until, backupMs, warn };
@@ -169,11 +169,11 @@ async function untilOf(session: Session, options: Options): Promise<RestoreOptio
   const time = options.get('restored_ts');
   if (time === undefined) return undefined;
   if (String(time).toLowerCase() === 'end') return 'end';
-  return momentOf(session, String(time));
+  return timestampOption(session, String(time));
 }
 
 /** Parses a time in the session's time zone, or a TSO. */
-async function momentOf(
+async function timestampOption(
   session: Session,
   text: string,
 ): Promise<{ readonly timeMs: number; readonly isTso?: boolean }> {

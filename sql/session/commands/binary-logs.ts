@@ -16,7 +16,12 @@ import {
 } from '../../schema/catalog/binlog-records.ts';
 import { changeKeys, inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { restarted } from '../../schema/catalog/side-logs.ts';
-import { BINLOG_HISTORY_LOST, BINLOG_IS_HELD_UP, type BinaryLog, type LogStatus } from '../../statement/binary-log.ts';
+import {
+  BINLOG_HISTORY_LOST,
+  BINLOG_STALLED_TEXT,
+  type BinaryLog,
+  type LogStatus,
+} from '../../statement/binary-log.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { forgetAppliedGtids } from './replica.ts';
 import { addWarning } from './rows.ts';
@@ -67,7 +72,7 @@ export async function resetBinaryLogs(session: Session, target: string): Promise
   }
   await forgetAppliedGtids(session);
   if (binlog === undefined) return;
-  const status = await statusUnlessStopped(binlog).catch((error: unknown) => void requireHeldUp(error));
+  const status = await statusUnlessStopped(binlog).catch((error: unknown) => void requireStallError(error));
   if (status?.file === '') return;
   await inTransaction(storage, async (transaction) => {
     const after = String(transaction.startTs);
@@ -79,11 +84,11 @@ export async function resetBinaryLogs(session: Session, target: string): Promise
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });
   storage.notices?.publish('settings');
-  await untilRestarted(session, binlog).catch((error: unknown) => addWarning(session, requireHeldUp(error)));
+  await waitForRestart(session, binlog).catch((error: unknown) => addWarning(session, requireStallError(error)));
 }
 
 /** Waits for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds. */
-async function untilRestarted({ env }: Session, binlog: BinaryLog): Promise<void> {
+async function waitForRestart({ env }: Session, binlog: BinaryLog): Promise<void> {
   for (let poll = 0; poll < RESTART_POLLS; poll++) {
     if ((await statusUnlessStopped(binlog)) !== undefined) return;
     await pause(env.timers, RESTART_POLL_MS);
@@ -92,8 +97,8 @@ async function untilRestarted({ env }: Session, binlog: BinaryLog): Promise<void
 }
 
 /** Rethrows the error unless it says that the change feed does not advance, which must not prevent a reset. */
-function requireHeldUp(error: unknown): SqlError {
-  if (error instanceof SqlError && error.message.includes(BINLOG_IS_HELD_UP)) return error;
+function requireStallError(error: unknown): SqlError {
+  if (error instanceof SqlError && error.message.includes(BINLOG_STALLED_TEXT)) return error;
   throw error;
 }
 

@@ -18,7 +18,7 @@ import { bindingDigest, type PlanBinding } from '../plan-bindings/plan-binding.t
 import { countParameters } from '../plan-cache/prepared-texts.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { addWarning } from './rows.ts';
-import { answerShown } from './show/shown-rows.ts';
+import { sendShowRows } from './show/shown-rows.ts';
 
 type Scope = BindingStatement['scope'];
 
@@ -138,5 +138,5 @@ export function showBindings(session: Session, scope: Scope, where: string, answ
       binding.digest,
       '',
     ]);
-  return answerShown(session, COLUMNS, rows, where, answer);
+  return sendShowRows(session, COLUMNS, rows, where, answer);
 }

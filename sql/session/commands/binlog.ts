@@ -17,13 +17,13 @@ export async function runBinlog(session: Session, { text }: BinlogStatement, ans
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
   decoders.set(session, decoder);
   const events = decoder.decode(bytesOf(text));
-  if (!session.access.holdsGlobally('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(changeNeed));
+  if (!session.access.holdsGlobally('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(requiredPrivilege));
   if (events.length > 0) await session.statements.replay(events);
   session.ok(answer);
 }
 
 /** An account with REPLICATION_APPLIER alone changes only what it could change with statements. */
-function changeNeed({ database, table, kind }: ReplayedRows): Need {
+function requiredPrivilege({ database, table, kind }: ReplayedRows): Need {
   return { kind: 'table', database, table, privileges: [kind.toUpperCase()], isOnWhole: true };
 }
 

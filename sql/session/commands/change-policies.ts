@@ -15,9 +15,9 @@ import {
   readPolicies,
 } from '../../schema/catalog/policy-store.ts';
 import { policiesOf } from '../../schema/placement/placed-table.ts';
-import { meaningOf } from '../../schema/placement/policy-rules.ts';
+import { compilePolicy } from '../../schema/placement/policy-rules.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { addNote, answerRows, textColumn } from './rows.ts';
+import { addNote, sendRows, textColumn } from './rows.ts';
 
 const MAX_NAME = 64;
 const MAX_TEXT = 16_777_215;
@@ -33,7 +33,7 @@ export async function runPlacementPolicy(
   }
   const { catalog } = session.planner;
   const settings = settingsOf(statement);
-  if (statement.action !== 'drop') meaningOf(settings);
+  if (statement.action !== 'drop') compilePolicy(settings);
   const followed = await catalog.change((schema) => change(session, catalog, schema, statement, settings));
   await followed?.();
   session.ok(answer);
@@ -43,7 +43,7 @@ function settingsOf({ options }: PlacementPolicyStatement): PlacementSettings {
   return Object.fromEntries(options.flatMap(({ name, value }) => (value === '' || value === 0 ? [] : [[name, value]])));
 }
 
-type Followed = (() => Promise<void>) | undefined;
+type AfterCommit = (() => Promise<void>) | undefined;
 
 async function change(
   session: Session,
@@ -51,7 +51,7 @@ async function change(
   schema: SchemaEdit,
   { action, orReplace, isConditional, policy: { name } }: PlacementPolicyStatement,
   settings: PlacementSettings,
-): Promise<Followed> {
+): Promise<AfterCommit> {
   const policies = await readPolicies(schema.transaction);
   const known = policies.get(name.toLowerCase());
   if (action === 'create' && !(known !== undefined && orReplace)) {
@@ -89,7 +89,7 @@ function isUsed(schema: SchemaEdit, policy: string): boolean {
   return isDefault || tablesWith(schema, policy).length > 0;
 }
 
-function updateRules(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<Followed> {
+function updateRules(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<AfterCommit> {
   const tables = tablesWith(schema, name);
   return (
     catalog.placement?.followPolicies(new Set(tables.map(identityOf)), tables, policies) ?? Promise.resolve(undefined)
@@ -99,7 +99,7 @@ function updateRules(catalog: Catalog, schema: SchemaEdit, policies: Policies, n
 export async function showCreatePolicy(session: Session, name: string, answer: Answer): Promise<void> {
   const policy = policyNamed(await newestPolicies(session.server.storage), name);
   const text = `CREATE PLACEMENT POLICY ${quoteIdentifier(policy.name)} ${settingsText(policy.settings)}`.trimEnd();
-  answerRows(
+  sendRows(
     session,
     [textColumn('Policy', MAX_NAME), textColumn('Create Policy', MAX_TEXT)],
     [[policy.name, text]],

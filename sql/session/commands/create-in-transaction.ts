@@ -7,10 +7,10 @@
 import { type CreateTable, type Statement, statementSource } from '../../../parser/index.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { statementTextLogger } from './logged-statements.ts';
-import { hasExactLog } from './xa.ts';
+import { hasExactBinlog } from './xa.ts';
 
 /** Matches the clause between the column list and the other table options. */
-const WORDS = /\)\s*START\s+TRANSACTION\b/gi;
+const START_TRANSACTION_CLAUSE = /\)\s*START\s+TRANSACTION\b/gi;
 
 export function startsTransaction(statement: Statement): statement is CreateTable {
   return (
@@ -20,7 +20,7 @@ export function startsTransaction(statement: Statement): statement is CreateTabl
 }
 
 export function withoutStartTransaction(text: string): string {
-  const last = [...text.matchAll(WORDS)].at(-1);
+  const last = [...text.matchAll(START_TRANSACTION_CLAUSE)].at(-1);
   return last === undefined ? text : `${text.slice(0, last.index + 1)}${text.slice(last.index + last[0].length)}`;
 }
 
@@ -39,7 +39,7 @@ export async function createInTransaction(
     state.refresh();
   };
   const text = statementSource(source, { start, end }, state.sqlMode);
-  const tell = hasExactLog(session) ? statementTextLogger(session, text, { opensTransaction: true }) : undefined;
+  const tell = hasExactBinlog(session) ? statementTextLogger(session, text, { opensTransaction: true }) : undefined;
   const isLogged = state.variables.getByName('sql_log_bin');
   if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);
   setGtid('AUTOMATIC');

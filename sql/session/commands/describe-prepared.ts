@@ -4,7 +4,7 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
 import type { Description, PreparedText } from '../plan-cache/prepared-texts.ts';
 import type { Session } from '../state/session.ts';
-import { namesTime } from '../state/stale-reads.ts';
+import { hasAsOfClause } from '../state/stale-reads.ts';
 import { isLong } from '../state/statement-kinds.ts';
 import { validationTarget } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
@@ -20,7 +20,7 @@ export function describePrepared(
   const lookedUp = validationTarget(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
   // The tables that a write reads in the past are known only when the time has been evaluated.
-  const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && namesTime(statement);
+  const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && hasAsOfClause(statement);
   if (lookedUp === undefined || readsPast) return { parameterTypes: types, columns: [] };
   const { version } = session.planner.schema();
   if (text.description?.schemaVersion === version) {

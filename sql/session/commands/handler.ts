@@ -43,7 +43,7 @@ async function readRows(
     if (read.to === 'prev') open.position = 'end';
   }
   const { order } = open;
-  const { isBackward, condition } = await placeOf(session, open.position, order, index, read);
+  const { isBackward, condition } = await seekConditionOf(session, open.position, order, index, read);
   const alias = quoteIdentifier(name);
   const keys = order.map((column) => `${alias}.${quoteIdentifier(column.name)}`);
   const conditions = [condition.text, ...(read.where === undefined ? [] : [`(${read.where})`])];
@@ -89,7 +89,7 @@ interface Condition {
 const ALL: Condition = { text: 'TRUE', parameters: [] };
 const NONE: Condition = { text: 'FALSE', parameters: [] };
 
-async function placeOf(
+async function seekConditionOf(
   session: Session,
   position: Position,
   order: readonly OrderColumn[],
@@ -99,7 +99,7 @@ async function placeOf(
   if (typeof to === 'string') {
     const isBackward = to === 'prev' || to === 'last';
     if (to === 'first' || to === 'last') return { isBackward, condition: ALL };
-    if (typeof position !== 'string') return { isBackward, condition: beyond(order, position, isBackward) };
+    if (typeof position !== 'string') return { isBackward, condition: afterKey(order, position, isBackward) };
     return { isBackward, condition: position === (isBackward ? 'end' : 'start') ? ALL : NONE };
   }
   const count = index?.columns.length ?? 0;
@@ -108,7 +108,7 @@ async function placeOf(
   const isBackward = to.operator.startsWith('<');
   const same = equal(order, values);
   if (to.operator === '=') return { isBackward, condition: same };
-  const others = beyond(order, values, isBackward);
+  const others = afterKey(order, values, isBackward);
   return { isBackward, condition: to.operator.endsWith('=') ? either([same, others]) : others };
 }
 
@@ -141,7 +141,7 @@ function either(conditions: readonly Condition[]): Condition {
 }
 
 /** Returns the condition for rows after `values`, in forward or backward order. NULL sorts before all other values. */
-function beyond(order: readonly OrderColumn[], values: readonly BoundParameter[], isBackward: boolean): Condition {
+function afterKey(order: readonly OrderColumn[], values: readonly BoundParameter[], isBackward: boolean): Condition {
   const conditions = values.map((bound, i): Condition => {
     const { name, descending } = order[i] as OrderColumn;
     const before = equal(order, values.slice(0, i));
@@ -161,31 +161,31 @@ function beyond(order: readonly OrderColumn[], values: readonly BoundParameter[]
 /** Forwards rows without the extra key columns at their end, and remembers the last row's key as the read position. */
 class HandlerWriter implements ResultWriter {
   last: readonly BoundParameter[] | undefined;
-  readonly #to: ResultWriter;
-  readonly #extra: number;
+  readonly #target: ResultWriter;
+  readonly #extraColumns: number;
   #keys: readonly ResultColumn[] = [];
 
   constructor(to: ResultWriter, extra: number) {
-    this.#to = to;
-    this.#extra = extra;
+    this.#target = to;
+    this.#extraColumns = extra;
   }
 
   ok(...result: Parameters<ResultWriter['ok']>): void {
-    this.#to.ok(...result);
+    this.#target.ok(...result);
   }
 
   columns(columns: readonly ResultColumn[], moreResults: boolean): void {
-    this.#keys = columns.slice(-this.#extra);
-    this.#to.columns(columns.slice(0, -this.#extra), moreResults);
+    this.#keys = columns.slice(-this.#extraColumns);
+    this.#target.columns(columns.slice(0, -this.#extraColumns), moreResults);
   }
 
   rows({ length, columns }: Batch): ValueOrPromise<void> {
-    const keys = columns.slice(-this.#extra).map(({ values }) => values[length - 1] ?? null);
+    const keys = columns.slice(-this.#extraColumns).map(({ values }) => values[length - 1] ?? null);
     if (length > 0) this.last = boundValues(this.#keys, keys);
-    return this.#to.rows({ length, columns: columns.slice(0, -this.#extra) });
+    return this.#target.rows({ length, columns: columns.slice(0, -this.#extraColumns) });
   }
 
   end(warnings: number, moreResults: boolean): void {
-    this.#to.end(warnings, moreResults);
+    this.#target.end(warnings, moreResults);
   }
 }

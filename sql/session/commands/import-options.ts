@@ -28,23 +28,23 @@ interface Option {
 const isFlag = (value: Value): boolean => value === undefined;
 const isCount = (value: Value): boolean => typeof value === 'number';
 const isText = (value: Value): boolean => typeof value === 'string';
-const isFilled = (value: Value): boolean => typeof value === 'string' && value !== '';
+const isNonEmptyText = (value: Value): boolean => typeof value === 'string' && value !== '';
 const isCharacter = (value: Value): boolean => typeof value === 'string' && value.length <= 1;
 
 const OPTIONS: ReadonlyMap<string, Option> = new Map<string, Option>([
-  ['character_set', { use: 'csv', accepts: isFilled }],
-  ['fields_terminated_by', { use: 'csv', accepts: isFilled }],
+  ['character_set', { use: 'csv', accepts: isNonEmptyText }],
+  ['fields_terminated_by', { use: 'csv', accepts: isNonEmptyText }],
   ['fields_enclosed_by', { use: 'csv', accepts: isCharacter }],
   ['fields_escaped_by', { use: 'csv', accepts: isCharacter }],
   ['fields_defined_null_by', { use: 'csv', accepts: isText }],
-  ['lines_terminated_by', { use: 'csv', accepts: isFilled }],
+  ['lines_terminated_by', { use: 'csv', accepts: isNonEmptyText }],
   ['skip_rows', { use: 'csv', accepts: isCount }],
-  ['create_table', { use: 'any', accepts: isFilled }],
+  ['create_table', { use: 'any', accepts: isNonEmptyText }],
   ['split_file', { use: 'tuning', accepts: isFlag }],
   ['thread', { use: 'tuning', accepts: isCount }],
-  ['disk_quota', { use: 'tuning', accepts: isFilled }],
+  ['disk_quota', { use: 'tuning', accepts: isNonEmptyText }],
   ['max_write_speed', { use: 'tuning', accepts: (value) => !isFlag(value) }],
-  ['checksum_table', { use: 'tuning', accepts: isFilled }],
+  ['checksum_table', { use: 'tuning', accepts: isNonEmptyText }],
   ['disable_precheck', { use: 'tuning', accepts: isFlag }],
   ['disable_tikv_import_mode', { use: 'tuning', accepts: isFlag }],
   ['detached', { use: 'unsupported', accepts: isFlag }],

@@ -232,7 +232,7 @@ type InsertBatch = (batch: LoadBatch) => Promise<void>;
 
 class Loader {
   readonly #totals: LoadTotals;
-  readonly #hidden: HiddenTable | undefined;
+  readonly #hiddenTable: HiddenTable | undefined;
   readonly #session: Session;
   readonly #statement: Load;
   readonly #ignore: boolean;
@@ -249,7 +249,7 @@ class Loader {
     this.#session = session;
     this.#statement = statement;
     this.#totals = totals;
-    this.#hidden = hidden;
+    this.#hiddenTable = hidden;
     this.#rowsPerBatch = rowsPerBatch(statement);
     // LOCAL implies IGNORE, because the client cannot be stopped once it is sending the file.
     this.#ignore = duplicates === 'ignore' || (local && !isStream(statement) && duplicates === undefined);
@@ -290,17 +290,17 @@ class Loader {
   async load(file: RowSource): Promise<void> {
     const { planner, plans, transaction } = this.#session;
     const options = { fieldType: this.#text.type, ignore: this.#ignore };
-    const fill = (insert: InsertBatch): Promise<void> => this.#takeAll(file, insert);
-    if (this.#hidden !== undefined) return this.#hidden.load(this.#statement, options, fill);
+    const fill = (insert: InsertBatch): Promise<void> => this.#loadAllRows(file, insert);
+    if (this.#hiddenTable !== undefined) return this.#hiddenTable.load(this.#statement, options, fill);
     const isLarge = await file.isLongerThan(LARGE_FILE_BYTES);
-    if (!transaction.isAutocommit) return this.#loadInside(file);
+    if (!transaction.isAutocommit) return this.#loadInTransaction(file);
     if (isLarge) {
       const run = new StatementRun(this.#session, [], 'insert', this.#ignore, 0);
       if (await planner.loadThroughShadowTable(this.#statement, plans.request([]), run, options, fill)) return;
     }
     await transaction.start({ snapshot: false });
     try {
-      await this.#takeAll(file, this.#insert);
+      await this.#loadAllRows(file, this.#insert);
       await transaction.commit();
     } catch (error) {
       await transaction.rollback();
@@ -309,11 +309,11 @@ class Loader {
   }
 
   /** Loads the file as one statement of the client's open transaction. */
-  async #loadInside(file: RowSource): Promise<void> {
+  async #loadInTransaction(file: RowSource): Promise<void> {
     const { transaction } = this.#session;
     transaction.savepoint(SAVEPOINT);
     try {
-      await this.#takeAll(file, this.#insert);
+      await this.#loadAllRows(file, this.#insert);
       transaction.savepoints.release(SAVEPOINT);
     } catch (error) {
       if (transaction.savepoints.has(SAVEPOINT)) await transaction.rollbackToSavepoint(SAVEPOINT);
@@ -326,7 +326,7 @@ class Loader {
   };
 
   /** Reads all rows and inserts them in batches. */
-  async #takeAll(file: RowSource, insert: InsertBatch): Promise<void> {
+  async #loadAllRows(file: RowSource, insert: InsertBatch): Promise<void> {
     await file.eachRow((row) => {
       this.#rows.push(row);
       return this.#rows.length >= this.#rowsPerBatch ? this.#flush(insert) : undefined;

@@ -32,7 +32,7 @@ import {
   wrongPartitions,
 } from './maintenance-rows.ts';
 import { optimizeTable } from './optimize-table.ts';
-import { addWarning, answerRows } from './rows.ts';
+import { addWarning, sendRows } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
 export const MAINTENANCE_COMMANDS = {
@@ -131,7 +131,7 @@ async function runMaintenance(session: Session, statement: TableMaintenance, ans
     const name = qualifiedName(session, table);
     for (const [type, text] of await maintain(session, statement, table)) rows.push([name, operation, type, text]);
   }
-  answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
+  sendRows(session, MAINTENANCE_COLUMNS, rows, answer);
 }
 
 /** Returns false for views and system tables, which have no stored data to check. */

@@ -1,11 +1,11 @@
 /** Requests to PD, including ADMIN WHY REGION n and ADMIN WHY STORE n, which explain PD's scheduling decisions. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import type { AdminAnswer, AdminQuestion } from '../../../pd/index.ts';
+import type { AdminRequest, AdminResponse } from '../../../pd/index.ts';
 import type { ClusterView } from '../../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { answerRows, textColumn } from './rows.ts';
+import { sendRows, textColumn } from './rows.ts';
 
 const TEXT_LENGTH = 1024;
 const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_LENGTH)];
@@ -21,10 +21,10 @@ export async function askCluster<T>(session: Session, ask: (cluster: ClusterView
   }
 }
 
-export function requestFromPd<Question extends AdminQuestion>(
+export function requestFromPd<Question extends AdminRequest>(
   session: Session,
   question: Question,
-): Promise<AdminAnswer<Question['kind']>> {
+): Promise<AdminResponse<Question['kind']>> {
   return askCluster(session, (cluster) => cluster.ask(question));
 }
 
@@ -38,5 +38,5 @@ export async function explainSchedule(
       ? await requestFromPd(session, { kind: 'why-region', regionId: id })
       : await requestFromPd(session, { kind: 'why-store', storeId: id });
   const rows = reasons.map(({ about, verdict, text }) => [about, verdict, text]);
-  answerRows(session, REASON_COLUMNS, rows, answer);
+  sendRows(session, REASON_COLUMNS, rows, answer);
 }

@@ -21,7 +21,7 @@ import {
 } from '../resource-groups/resource-group.ts';
 import type { Answer, Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
-import { addNote, answerRows, resultColumn, textColumn } from './rows.ts';
+import { addNote, resultColumn, sendRows, textColumn } from './rows.ts';
 
 export const RESOURCE_GROUP_COMMANDS = {
   'resource-group': runResourceGroup,
@@ -65,7 +65,7 @@ export function showCreateGroup(session: Session, name: string, answer: Answer):
   const group = session.server.resources.groups.find(name);
   if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
   const columns = [textColumn('Resource_Group', 64), textColumn('Create Resource Group', 1024)];
-  answerRows(session, columns, [[group.name, createGroupText(group)]], answer);
+  sendRows(session, columns, [[group.name, createGroupText(group)]], answer);
 }
 
 function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: Answer): void {
@@ -114,7 +114,7 @@ async function runQueryWatch(session: Session, statement: QueryWatchStatement, a
     source: 'manual',
   });
   resources.groupsChanged();
-  answerRows(session, WATCH_COLUMNS, [[id]], answer);
+  sendRows(session, WATCH_COLUMNS, [[id]], answer);
 }
 
 function digestOf({ state }: Session, text: string): string {

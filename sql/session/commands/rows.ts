@@ -38,7 +38,7 @@ export function batchOf(columns: readonly ResultColumn[], rows: readonly (readon
 }
 
 /** Sends a complete small result set. `warnings` is the warning count that is reported with it. */
-export function answerRows(
+export function sendRows(
   session: Session,
   columns: readonly ResultColumn[],
   rows: readonly (readonly Datum[])[],

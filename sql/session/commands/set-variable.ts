@@ -18,11 +18,11 @@ import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
-import { contradictsLog } from '../replication/binlog-variables.ts';
+import { contradictsBinlog } from '../replication/binlog-variables.ts';
 import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
-import { alsoSetGlobally } from '../variables/global-value.ts';
+import { setLinkedGlobals } from '../variables/global-value.ts';
 import { ignoredSetting } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
@@ -86,7 +86,7 @@ function assignment(
   definition: VariableDefinition,
   value: Datum,
 ): Assignment {
-  if (contradictsLog(session.server.binlog, definition.name, value)) {
+  if (contradictsBinlog(session.server.binlog, definition.name, value)) {
     reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
     return async () => undefined;
   }
@@ -120,7 +120,7 @@ function convert(
 ): Datum {
   const { name } = definition;
   if (SWITCH_LISTS.has(name) && typeof given.value === 'string')
-    return switched(session, scope, definition, given.value);
+    return mergeSwitches(session, scope, definition, given.value);
   if (name === 'sql_mode') {
     const mode = sqlModeValue(given.value);
     for (const warning of sqlModeWarnings(mode)) addWarning(session, warning);
@@ -140,7 +140,12 @@ function convert(
   return checked(definition, value);
 }
 
-function switched(session: Session, scope: VariableScope | undefined, definition: VariableDefinition, given: string) {
+function mergeSwitches(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  given: string,
+) {
   const values = scope === undefined || scope === 'session' ? session.state.variables : session.server.globals;
   const list = { name: definition.name, current: String(values.get(definition)), defaults: String(definition.default) };
   return changedSwitches(list, given);
@@ -230,7 +235,7 @@ async function store(
   session.server.logs.settingsChanged(session.process.log.names);
   if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
   if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
-  alsoSetGlobally(globals, definition.name, value);
+  setLinkedGlobals(globals, definition.name, value);
   // File paths are local to each server. All other global variables are propagated to every gateway.
   if (definition.name.endsWith('_file')) return;
   await session.server.gateways?.broadcastGlobal(definition.name, variableText(value));
@@ -251,7 +256,7 @@ function checkLogSetting({ access, server }: Session, name: string, value: Datum
 }
 
 /** Variables that cannot change inside a transaction, because a transaction is logged as a whole and in one format. */
-const WHOLE_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
+const FIXED_IN_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
   ['sql_log_bin', sqlErrors.sqlLogBinInTransaction],
   ['binlog_format', sqlErrors.binlogFormatInTransaction],
   ['binlog_row_value_options', () => sqlErrors.notSettableInTransaction('binlog_row_value_options')],
@@ -260,7 +265,7 @@ const WHOLE_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
 async function storeInSession(session: Session, definition: VariableDefinition, value: Datum): Promise<void> {
   const { state } = session;
   const { name } = definition;
-  const refusal = WHOLE_TRANSACTION.get(name);
+  const refusal = FIXED_IN_TRANSACTION.get(name);
   if (refusal !== undefined && session.transaction.inTransaction) throw refusal();
   if (name === 'autocommit' && value === 1 && !state.autocommit) {
     const committed = session.transaction.commit();
@@ -274,13 +279,13 @@ async function storeInSession(session: Session, definition: VariableDefinition, 
     state.snapshot = ts === undefined ? undefined : { origin: 'tidb_snapshot', ts };
   }
   state.variables.set(definition, value);
-  alsoSet(session, name, value);
+  setLinkedVariables(session, name, value);
   state.refresh();
   state.tracker.noteVariable(name);
 }
 
 /** Keeps each character set variable consistent with its collation variable. */
-function alsoSet(session: Session, name: string, value: Datum): void {
+function setLinkedVariables(session: Session, name: string, value: Datum): void {
   const { variables } = session.state;
   for (const kind of ['connection', 'database', 'server']) {
     if (name === `character_set_${kind}` && typeof value === 'string') {

@@ -19,7 +19,7 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { StatementEvaluation } from '../state/statement-evaluation.ts';
 import { askCluster } from './placement.ts';
-import { answerRows, resultColumn } from './rows.ts';
+import { resultColumn, sendRows } from './rows.ts';
 import { indexOf, tableOf } from './show/show-regions.ts';
 
 const MAX_REGIONS = 1000;
@@ -46,7 +46,7 @@ export async function runSplit(
   const unique = [...new Set(keys)].sort();
   const { newRegions, regionIds } = await askCluster(session, (cluster) => cluster.split(unique));
   await askCluster(session, (cluster) => cluster.scatter(regionIds));
-  answerRows(session, COLUMNS, [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]], answer);
+  sendRows(session, COLUMNS, [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]], answer);
 }
 
 /** The table or index to split, with the encoding of values to its keys. */

@@ -26,7 +26,7 @@ import {
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { type MaintenanceMessage, qualifiedName, storedTable, TABLE_ERRORS } from './maintenance-rows.ts';
-import { answerRows, resultColumn, textColumn } from './rows.ts';
+import { resultColumn, sendRows, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
 function hostOf(session: Session, reader: Reader): CheckHost {
@@ -101,7 +101,7 @@ export async function checksumTables(
 ): Promise<void> {
   const rows: Datum[][] = [];
   for (const name of names) rows.push([qualifiedName(session, name), await checksumOf(session, name, options)]);
-  answerRows(session, CHECKSUM_COLUMNS, rows, answer);
+  sendRows(session, CHECKSUM_COLUMNS, rows, answer);
 }
 
 /** QUICK asks for a stored checksum. As in InnoDB, there is none, so the result is NULL. */
@@ -152,5 +152,5 @@ export async function adminChecksum(session: Session, names: readonly TableName[
     });
     rows.push([name.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);
   }
-  answerRows(session, ADMIN_CHECKSUM_COLUMNS, rows, answer);
+  sendRows(session, ADMIN_CHECKSUM_COLUMNS, rows, answer);
 }

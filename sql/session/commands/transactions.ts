@@ -41,7 +41,7 @@ function startTransaction(
   answer: Answer,
   source: Buffer,
 ): ValueOrPromise<void> {
-  if (statement.asOf !== undefined) return startInPast(session, statement.asOf, source, answer);
+  if (statement.asOf !== undefined) return startStaleRead(session, statement.asOf, source, answer);
   return chain(commitAndUnlock(session), () => {
     const started = session.transaction.start({
       readOnly: statement.access === undefined ? undefined : statement.access === 'read only',
@@ -65,7 +65,7 @@ function warnOfIgnoredSnapshot(session: Session): void {
 }
 
 /** START TRANSACTION READ ONLY AS OF TIMESTAMP, in which all reads are stale reads at that time. */
-async function startInPast(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
+async function startStaleRead(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
   const ts = await timestampOf(session, time, source);
   await commitAndUnlock(session);
   await session.transaction.start({ readOnly: true, snapshot: false, past: { origin: 'transaction', ts } });

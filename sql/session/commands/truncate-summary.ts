@@ -7,7 +7,7 @@ const SCHEMA = 'performance_schema';
 const DIGESTS = 'events_statements_summary_by_digest';
 const STATEMENTS = /^events_statements_summary_\w+_by_event_name$/;
 /** Matches the summary and history tables. Other performance_schema tables cannot be truncated. */
-const COUNTED = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
+const SUMMARY_TABLES = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
 
 /** Returns false if the statement is not a TRUNCATE of one of these tables. */
 export function truncatesSummary(session: Session, statement: Statement, answer: Answer): boolean | Promise<void> {
@@ -17,7 +17,7 @@ export function truncatesSummary(session: Session, statement: Statement, answer:
   if (database?.toLowerCase() === 'mysql' && (table === 'slow_log' || table === 'general_log')) {
     return truncateLog(session, table, answer);
   }
-  if (database?.toLowerCase() !== SCHEMA || !COUNTED.test(table)) return false;
+  if (database?.toLowerCase() !== SCHEMA || !SUMMARY_TABLES.test(table)) return false;
   if (session.planner.schema().virtualTable(SCHEMA, table) === undefined) return false;
   session.access.check([{ kind: 'table', database: SCHEMA, table, privileges: ['DROP'] }]);
   if (table === DIGESTS) session.server.summaries.clear();

@@ -13,7 +13,7 @@ import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { limitsForLog, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
 import type { Branch, XaDecision } from '../state/xa-transactions.ts';
-import { answerRows, resultColumn, textColumn } from './rows.ts';
+import { resultColumn, sendRows, textColumn } from './rows.ts';
 
 /** Returns whether the statement commits or rolls back a prepared XA transaction. */
 export function endsPrepared(session: Session, { action, xid }: XaStatement): boolean {
@@ -162,12 +162,12 @@ function mayEnd({ phase }: Branch, isCommit: boolean, option: XaStatement['optio
 async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own: Branch | undefined): Promise<void> {
   const { server, transaction, xa } = session;
   let isLogged = false;
-  const rolledBack = isCommit ? undefined : noteOfRollback(session, xid);
+  const rolledBack = isCommit ? undefined : rollbackMetadataOf(session, xid);
   const log = async (told: Transaction, prepared: Transaction): Promise<void> => {
     if (rolledBack !== undefined) isLogged = await logRolledBackXa(told, prepared, rolledBack);
   };
   const decision: XaDecision = isCommit
-    ? { state: 'committing', note: noteOf(session, xid, { isOnePhase: false }) }
+    ? { state: 'committing', note: binlogMetadataOf(session, xid, { isOnePhase: false }) }
     : { state: 'rolling back', log, limits: limitsForLog(server) };
   await transaction.committer.asCommit(async () => {
     try {
@@ -183,7 +183,7 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
 
 /** Commits a transaction that has no locks in the store yet. */
 async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<void> {
-  const note = noteOf(session, xid, { isOnePhase });
+  const note = binlogMetadataOf(session, xid, { isOnePhase });
   const { written } = session.transaction;
   if (note !== undefined && written !== undefined) writeBinlogNote(written, 0, note);
   await session.transaction.commit();
@@ -195,7 +195,7 @@ async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<
  */
 async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promise<void> {
   const { transaction, server } = session;
-  const note = wasPrepared ? noteOfRollback(session, xid) : undefined;
+  const note = wasPrepared ? rollbackMetadataOf(session, xid) : undefined;
   if (note === undefined) return transaction.rollback();
   const branch = transaction.handOver();
   try {
@@ -208,20 +208,26 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
   }
 }
 
-function noteOfRollback(session: Session, xid: Xid): XaNote | undefined {
-  return logsRolledBackXa(session.server) ? noteOf(session, xid, { isOnePhase: false, isRolledBack: true }) : undefined;
+function rollbackMetadataOf(session: Session, xid: Xid): XaNote | undefined {
+  return logsRolledBackXa(session.server)
+    ? binlogMetadataOf(session, xid, { isOnePhase: false, isRolledBack: true })
+    : undefined;
 }
 
 /** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
-export function hasExactLog({ server }: Session): boolean {
+export function hasExactBinlog({ server }: Session): boolean {
   return (server.logSettings?.kinds.eventFormat ?? 1) >= EXACT_FORMAT;
 }
 
 /** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */
-function noteOf(session: Session, xid: Xid, how: Pick<XaNote, 'isOnePhase' | 'isRolledBack'>): XaNote | undefined {
+function binlogMetadataOf(
+  session: Session,
+  xid: Xid,
+  how: Pick<XaNote, 'isOnePhase' | 'isRolledBack'>,
+): XaNote | undefined {
   const { changeNotes } = session.state;
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;
-  const endedAs = how.isOnePhase || !hasExactLog(session) ? undefined : session.gtidNext.owned;
+  const endedAs = how.isOnePhase || !hasExactBinlog(session) ? undefined : session.gtidNext.owned;
   const settings = {
     ...changeNotes.session?.noted(false)?.settings,
     foreign_key_checks: session.state.number('foreign_key_checks'),
@@ -239,5 +245,5 @@ function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer:
     return [formatId, gtrid.length, bqual.length, data];
   });
   const column = isBinary ? resultColumn('data', fieldTypes.varbinary(DATA_LENGTH)) : textColumn('data', DATA_LENGTH);
-  answerRows(session, [...RECOVER_COLUMNS, column], rows, answer);
+  sendRows(session, [...RECOVER_COLUMNS, column], rows, answer);
 }

@@ -13,13 +13,13 @@ import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { statementFilterOf } from './replica-selection.ts';
 
-const TO_REGISTER: readonly Need[] = [{ kind: 'everywhere', privileges: ['REPLICATION SLAVE'] }];
-const TO_READ: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
+const REGISTER_PRIVILEGES: readonly Need[] = [{ kind: 'everywhere', privileges: ['REPLICATION SLAVE'] }];
+const DUMP_PRIVILEGES: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
 
 const NANOSECONDS_PER_MS = 1e6;
 
 /** Reads a user variable that has both a new and an old name. Clients may set either or both. */
-function given(session: Session, suffix: string, prefixes: readonly string[] = ['source', 'master']): Datum {
+function replicaVariable(session: Session, suffix: string, prefixes: readonly string[] = ['source', 'master']): Datum {
   const values = prefixes.map((prefix) => session.state.userVariables.get(`${prefix}_${suffix}`).value);
   return values.find((value) => value !== null) ?? null;
 }
@@ -29,17 +29,17 @@ function text(value: Datum): string {
 }
 
 function uuidOf(session: Session): string {
-  return text(given(session, 'uuid', ['replica', 'slave'])).toLowerCase();
+  return text(replicaVariable(session, 'uuid', ['replica', 'slave'])).toLowerCase();
 }
 
 function checksumOf(session: Session): DumpRequest['checksum'] {
-  const value = given(session, 'binlog_checksum');
+  const value = replicaVariable(session, 'binlog_checksum');
   if (value === null) return undefined;
   return text(value).toUpperCase() === 'CRC32' ? 'CRC32' : 'NONE';
 }
 
 function heartbeatMs(session: Session): number {
-  const nanoseconds = Number(text(given(session, 'heartbeat_period')));
+  const nanoseconds = Number(text(replicaVariable(session, 'heartbeat_period')));
   return nanoseconds > 0 ? Math.max(1, Math.round(nanoseconds / NANOSECONDS_PER_MS)) : 0;
 }
 
@@ -47,7 +47,11 @@ function heartbeatMs(session: Session): number {
  * Resolves the start position. A file name of `@` plus a time or TSO means the position after all commits up to then,
  * and `@` alone means the end of the binlog. Throws error 1236 for an invalid time or one before the oldest file.
  */
-async function placeOf(session: Session, binlog: BinaryLog, { file, position }: DumpCommand): Promise<LogPosition> {
+async function startPositionOf(
+  session: Session,
+  binlog: BinaryLog,
+  { file, position }: DumpCommand,
+): Promise<LogPosition> {
   if (!file.startsWith('@')) return { file, position };
   try {
     const place = await binlog.status(await snapshotTimestamp(session, file.slice(1)));
@@ -63,12 +67,12 @@ async function placeOf(session: Session, binlog: BinaryLog, { file, position }: 
 }
 
 export function registerReplica(session: Session, replica: ReplicaRegistration): void {
-  session.access.check(TO_REGISTER);
+  session.access.check(REGISTER_PRIVILEGES);
   session.server.replicas.register(session.process.connectionId, { ...replica, uuid: uuidOf(session) });
 }
 
 export async function dumpLog(session: Session, command: DumpCommand, open: () => DumpClient): Promise<void> {
-  session.access.check(TO_READ);
+  session.access.check(DUMP_PRIVILEGES);
   const { binlog, replicas, gateways, globals, logSettings } = session.server;
   const client = open();
   if (binlog === undefined) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
@@ -77,7 +81,7 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
   // Another gateway may have set the replica's selection a moment ago.
   await logSettings?.refresh();
   const request = {
-    ...(await placeOf(session, binlog, command)),
+    ...(await startPositionOf(session, binlog, command)),
     ...{ gtids, waits },
     checksum: checksumOf(session),
     isMariaDb: session.state.userVariables.get('mariadb_slave_capability').value !== null,

@@ -18,7 +18,7 @@ import { runLoadData } from '../commands/load-data.ts';
 import { LOCK_COMMANDS } from '../commands/locks.ts';
 import { MAINTENANCE_COMMANDS } from '../commands/maintenance.ts';
 import { runCall } from '../commands/programs/call-procedure.ts';
-import { runAlone } from '../commands/programs/standalone-diagnostics.ts';
+import { runOutsideProgram } from '../commands/programs/standalone-diagnostics.ts';
 import { controlReplica } from '../commands/replica.ts';
 import { RESOURCE_GROUP_COMMANDS } from '../commands/resource-groups.ts';
 import { runSet } from '../commands/set.ts';
@@ -46,9 +46,9 @@ const HANDLERS: Required<Commands> = {
   'describe-table': runDescribe,
   explain: explainConnection,
   call: runCall,
-  signal: runAlone,
-  resignal: runAlone,
-  'get-diagnostics': runAlone,
+  signal: runOutsideProgram,
+  resignal: runOutsideProgram,
+  'get-diagnostics': runOutsideProgram,
   'load-data': runLoadData,
   binlog: runBinlog,
   handler: runHandler,

@@ -47,7 +47,7 @@ import type { ServerContext } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
 import { XaTransactions } from '../state/xa-transactions.ts';
 import { announcedVersion, type MysqlVersion, serverVersion } from '../variables/announced-version.ts';
-import { alsoSetGlobally } from '../variables/global-value.ts';
+import { setLinkedGlobals } from '../variables/global-value.ts';
 import { PersistedVariables, variableOfText } from '../variables/persisted-variables.ts';
 import { findVariable } from '../variables/variable-definition.ts';
 import { GlobalVariables } from '../variables/variable-store.ts';
@@ -205,7 +205,7 @@ export async function openServerContext(
           if (definition === undefined) return;
           const taken = variableOfText(definition, value);
           globals.set(definition, taken);
-          alsoSetGlobally(globals, name, taken);
+          setLinkedGlobals(globals, name, taken);
           accounts.rightsChanged();
           logs.settingsChanged();
           if (name === 'innodb_thread_concurrency') resources.limitStatements(Number(taken));

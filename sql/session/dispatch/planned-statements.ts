@@ -12,19 +12,19 @@ import type { ReplaySettings } from '../../execution/dml/replay-plan.ts';
 import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
 import { PastSchema } from '../../schema/catalog/past-schema.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
-import { type ExecutablePlan, SchemaMoved } from '../../statement/statement-context.ts';
+import { type ExecutablePlan, SchemaChangedError } from '../../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
 import { hasInto, selectInto } from '../commands/select-into.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
 import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
-import { knownPlan, withPlan } from '../plan-cache/prepared-plans.ts';
+import { findCachedPlan, withPlan } from '../plan-cache/prepared-plans.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import { hasByteFrom } from '../state/client-text.ts';
 import { MAX_REPLANS } from '../state/limits.ts';
 import type { PlanRunner } from '../state/plan-runner.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { historicalReadOf, namesTime, sourceTimestamp } from '../state/stale-reads.ts';
+import { hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
 import { isIgnore, isLong, statementKindOf } from '../state/statement-kinds.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
@@ -80,7 +80,9 @@ export class PlannedStatements {
     if (known === undefined) return this.#planText(text, literals, answer, runParsed, origin);
     if (origin === 'client') this.#startStatement();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.runCached(text, answer, runParsed, origin)) : done;
+    return isPromise(done)
+      ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
+      : done;
   }
 
   #startStatement(): void {
@@ -96,7 +98,7 @@ export class PlannedStatements {
     const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
     if (isInSystemDump(this.#session)) return false;
     return (
-      (origin === 'server' || needsChecks !== true) && !this.#readsPast() && transaction.behindSchema === undefined
+      (origin === 'server' || needsChecks !== true) && !this.#isStaleRead() && transaction.behindSchema === undefined
     );
   }
 
@@ -117,7 +119,7 @@ export class PlannedStatements {
     const { tracer } = this.#session.env;
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
-    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || namesTime(statement)) {
+    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || hasAsOfClause(statement)) {
       return runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
@@ -134,7 +136,9 @@ export class PlannedStatements {
         plans.keep(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
-      return isPromise(done) ? this.#orAgain(done, () => this.runCached(text, answer, runParsed, origin)) : done;
+      return isPromise(done)
+        ? this.#retryOnSchemaChange(done, () => this.runCached(text, answer, runParsed, origin))
+        : done;
     };
     const planAndRun = (): ValueOrPromise<void> =>
       chain(
@@ -145,7 +149,7 @@ export class PlannedStatements {
   }
 
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
-    if (this.#readsPast() || namesTime(statement)) return this.#runInPast(statement, source, [], answer);
+    if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead(statement, source, [], answer);
     const behind = this.#session.transaction.behindSchema;
     const { plans } = this.#session;
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
@@ -155,7 +159,7 @@ export class PlannedStatements {
         : this.#mayYield(statement)
           ? this.#planWithYields(statement, source, plans.request([]), run)
           : chain(plans.plan(statement, source, plans.request([])), run);
-    return isPromise(done) ? this.#orAgain(done, () => this.runStatement(statement, source, answer)) : done;
+    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.runStatement(statement, source, answer)) : done;
   }
 
   runPrepared(
@@ -164,12 +168,14 @@ export class PlannedStatements {
     answer: Answer,
   ): ValueOrPromise<void> {
     // Only plans that read current data are cached.
-    if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement))) {
+    if (this.#isStaleRead() || (prepared.plan === undefined && hasAsOfClause(prepared.statement))) {
       const settings = this.#session.state.planning.settingsFor(prepared.settings);
-      return this.#runInPast(prepared.statement, prepared.source, parameters, answer, settings);
+      return this.#runStaleRead(prepared.statement, prepared.source, parameters, answer, settings);
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.runPrepared(prepared, parameters, answer)) : done;
+    return isPromise(done)
+      ? this.#retryOnSchemaChange(done, () => this.runPrepared(prepared, parameters, answer))
+      : done;
   }
 
   #runPreparedPlan(
@@ -185,7 +191,7 @@ export class PlannedStatements {
     const schemaVersion = this.#session.planner.schema().version;
     const settings = this.#session.state.planning.settingsFor(prepared.settings);
     const execution = { schemaVersion, settings, parameters, values };
-    const known = behind === undefined ? knownPlan(prepared.plan, execution) : undefined;
+    const known = behind === undefined ? findCachedPlan(prepared.plan, execution) : undefined;
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     const types = parameters.map(({ type }) => type);
     const request = { ...this.#session.plans.request(types, settings), parameterValues: values };
@@ -221,7 +227,7 @@ export class PlannedStatements {
     const { version } = planner.schema();
     const plan = plans.made(request, () => plans.runSteps(planner.planInSteps(statement, source, request)));
     return chain(plan, (ready) => {
-      if (planner.schema().version !== version) throw new SchemaMoved();
+      if (planner.schema().version !== version) throw new SchemaChangedError();
       return run(ready);
     });
   }
@@ -232,7 +238,7 @@ export class PlannedStatements {
   loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
     const plan = this.#session.planner.planLoad(statement, this.#session.plans.request([]), ignore, batch);
     const done = this.#runner.run(plan, [], 'insert', ignore, { writer: new CapturingWriter(), more: false });
-    return isPromise(done) ? this.#orAgain(done, () => this.loadRows(statement, ignore, batch)) : done;
+    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.loadRows(statement, ignore, batch)) : done;
   }
 
   /** Applies binlog row events as one statement, in the open transaction or with autocommit. */
@@ -245,17 +251,17 @@ export class PlannedStatements {
     };
     const plan = this.#session.planner.planReplay(this.#session.plans.request([]), events, settings);
     const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
-    return isPromise(done) ? this.#orAgain(done, () => this.replay(events, given)) : done;
+    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.replay(events, given)) : done;
   }
 
   /** Returns whether the session's settings or transaction make statements use stale reads. */
-  #readsPast(): boolean {
+  #isStaleRead(): boolean {
     const { state, transaction } = this.#session;
     return transaction.mode.past !== undefined || (state.readStalenessSeconds !== 0 && transaction.isAutocommit);
   }
 
   /** Like `runStatement`, for a stale read at the time that the statement or the session specifies. */
-  async #runInPast(
+  async #runStaleRead(
     statement: Statement,
     source: Buffer,
     parameters: readonly BoundParameter[],
@@ -263,7 +269,8 @@ export class PlannedStatements {
     settings?: PlanSettings,
   ): Promise<void> {
     const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
-    if (sourceTs !== undefined) return this.#writeFromPast(statement, source, parameters, answer, sourceTs, settings);
+    if (sourceTs !== undefined)
+      return this.#writeFromStaleRead(statement, source, parameters, answer, sourceTs, settings);
     const past = await historicalReadOf(this.#session, statement, source, parameters);
     const { planner, plans, statements, transaction } = this.#session;
     const request = plans.request(
@@ -279,7 +286,7 @@ export class PlannedStatements {
           run,
         ),
       );
-      return this.#orAgain(done, () => this.#runInPast(statement, source, parameters, answer, settings));
+      return this.#retryOnSchemaChange(done, () => this.#runStaleRead(statement, source, parameters, answer, settings));
     }
     const schema = await planner.catalog.snapshotAt(past.ts);
     const plan = await plans.made(request, () => planner.planAt(statement, source, request, schema));
@@ -290,7 +297,7 @@ export class PlannedStatements {
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */
-  async #writeFromPast(
+  async #writeFromStaleRead(
     statement: Statement,
     source: Buffer,
     parameters: readonly BoundParameter[],
@@ -316,7 +323,7 @@ export class PlannedStatements {
         const plan = await session.plans.made(request, () => session.planner.plan(statement, source, request));
         await this.#runStatementPlan(plan, values, statement, answer);
       };
-      const runUntilPlanHolds = (): Promise<void> => this.#orAgain(run(), runUntilPlanHolds);
+      const runUntilPlanHolds = (): Promise<void> => this.#retryOnSchemaChange(run(), runUntilPlanHolds);
       await runUntilPlanHolds();
     } finally {
       release();
@@ -344,9 +351,9 @@ export class PlannedStatements {
   }
 
   /** Calls `again` if the schema changed before the statement had read anything. */
-  #orAgain(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
+  #retryOnSchemaChange(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
     return done.catch((error: unknown) => {
-      if (!(error instanceof SchemaMoved)) throw error;
+      if (!(error instanceof SchemaChangedError)) throw error;
       if (++this.#replans > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
       this.#runner.keepWaits();
       return again();

@@ -4,7 +4,7 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import { binlogNoteKey, encodeBinlogNote } from '../../schema/catalog/binlog-records.ts';
 import { traitsOf } from '../../statement/traits.ts';
-import { endsPrepared, hasExactLog } from '../commands/xa.ts';
+import { endsPrepared, hasExactBinlog } from '../commands/xa.ts';
 import type { Answer, Session } from '../state/session.ts';
 
 /** Runs a statement while GTID_NEXT is a GTID. */
@@ -52,7 +52,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
     await run();
     // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
     const hasCommitted = transaction.committer.commits > commits;
-    const isLogged = hasCommitted && (!wasPrepared || hasExactLog(session));
+    const isLogged = hasCommitted && (!wasPrepared || hasExactBinlog(session));
     if (isXa && statement.action === 'commit' && !isLogged) await commitEmptyTransaction(session);
     if (ends && commitsHere) recordGtid(session);
   } finally {

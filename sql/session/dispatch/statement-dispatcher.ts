@@ -44,7 +44,7 @@ import { CapturingWriter } from '../state/capture.ts';
 import { textOptions } from '../state/client-text.ts';
 import type { StatementRunner } from '../state/runners.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { checkAllowedInPast } from '../state/stale-reads.ts';
+import { checkAllowedInStaleRead } from '../state/stale-reads.ts';
 import { hasLastingEffect, isLong } from '../state/statement-kinds.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { runCommand } from './command-handlers.ts';
@@ -97,7 +97,7 @@ export class StatementDispatcher implements StatementRunner {
     }
     const statements = new StatementText(text);
     const first = this.#runNext(statements, 0, text, writer);
-    return first.next < text.length ? this.#runOthers(first, statements, text, writer) : first.done;
+    return first.next < text.length ? this.#runRemaining(first, statements, text, writer) : first.done;
   };
 
   #textOptions(): ParseOptions {
@@ -118,7 +118,7 @@ export class StatementDispatcher implements StatementRunner {
     return { done: mayBeCached ? this.#planned.runCached(part, answer, run, 'client') : run(), next };
   }
 
-  async #runOthers(
+  async #runRemaining(
     first: StartedStatement,
     statements: StatementText,
     text: Buffer,
@@ -202,7 +202,7 @@ export class StatementDispatcher implements StatementRunner {
     const { access, locks, server, state, transaction, xa } = this.#session;
     if (!locks.isEmpty) locks.check(statement, traits);
     xa.check(statement, traits);
-    if (transaction.mode.past !== undefined) checkAllowedInPast(this.#session, statement, traits);
+    if (transaction.mode.past !== undefined) checkAllowedInStaleRead(this.#session, statement, traits);
     const error = traits.refusedOnReadOnlyServer ? readOnlyServerError(server.globals, access) : undefined;
     if (error !== undefined) throw error;
     if (!traits.refusedInReadOnlyTransaction) return traits.commitsImplicitly ? transaction.commit() : undefined;

@@ -4,18 +4,18 @@
  */
 
 import { type Clock, detachString, LruCache } from '../../../base/index.ts';
-import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
+import { digestText, mentionsPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
 
 /** The latency histogram has buckets that are 19 % apart, starting at one microsecond. */
-const CLASSES_PER_OCTAVE = 4;
-const CLASSES = 32 * CLASSES_PER_OCTAVE;
+const BUCKETS_PER_DOUBLING = 4;
+const LATENCY_BUCKETS = 32 * BUCKETS_PER_DOUBLING;
 const MICROSECONDS = 1_000;
 
 /** The limits of the cache from exact SQL text to summary, for statements that have no hash (SET, COMMIT, …). */
-const MAX_KNOWN_TEXTS = 1_024;
+const MAX_CACHED_TEXTS = 1_024;
 const MAX_KNOWN_TEXT_BYTES = 256;
 /** Long prepared statements are cached too, because some drivers prepare the same text again for each execution. */
 const MAX_KNOWN_PREPARED_BYTES = 2_048;
@@ -49,7 +49,7 @@ export class StatementSummary extends StatementTotals {
   firstMs = 0;
   lastMs = 0;
   lastFailure: FailedStatement | undefined;
-  readonly #counts = new Uint32Array(CLASSES);
+  readonly #counts = new Uint32Array(LATENCY_BUCKETS);
 
   constructor(schema: string | null, text: string | null, sample: string | null) {
     super();
@@ -73,7 +73,7 @@ export class StatementSummary extends StatementTotals {
     this.lastMs = endedMs;
     this.add(tookMs, rowsAffected, rowsSent, warnings);
     own.add(tookMs, rowsAffected, rowsSent, warnings);
-    this.#counts[classOf(tookMs)]!++;
+    this.#counts[latencyBucketOf(tookMs)]!++;
   }
 
   /** Counts what an execution has read. */
@@ -89,7 +89,7 @@ export class StatementSummary extends StatementTotals {
   failWith(own: StatementTotals, failure: StatementFailure, sent: string): void {
     this.errors++;
     own.errors++;
-    const isSecret = this.text === null || namesPassword(sent);
+    const isSecret = this.text === null || mentionsPassword(sent);
     // The strings are copied. An error object retains its stack, and a sliced string retains its source.
     this.lastFailure = {
       errno: failure.errno,
@@ -102,17 +102,17 @@ export class StatementSummary extends StatementTotals {
   /** Returns the latency quantile `share`, rounded up to a histogram bucket. */
   quantileMs(share: number): number {
     let missing = Math.ceil(this.count * share);
-    for (let at = 0; at < CLASSES; at++) {
+    for (let at = 0; at < LATENCY_BUCKETS; at++) {
       missing -= this.#counts[at]!;
-      if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / CLASSES_PER_OCTAVE) / MICROSECONDS);
+      if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / BUCKETS_PER_DOUBLING) / MICROSECONDS);
     }
     return this.mostMs;
   }
 }
 
-function classOf(tookMs: number): number {
-  const at = Math.floor(Math.log2(tookMs * MICROSECONDS) * CLASSES_PER_OCTAVE);
-  return at < 0 ? 0 : Math.min(at, CLASSES - 1);
+function latencyBucketOf(tookMs: number): number {
+  const at = Math.floor(Math.log2(tookMs * MICROSECONDS) * BUCKETS_PER_DOUBLING);
+  return at < 0 ? 0 : Math.min(at, LATENCY_BUCKETS - 1);
 }
 
 export class StatementSummaries {
@@ -121,8 +121,8 @@ export class StatementSummaries {
   /** By database, then by the hash of the normalised text. */
   readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
   #knownHashes = 0;
-  readonly #byText = new LruCache<string, StatementSummary>(MAX_KNOWN_TEXTS);
-  #others = new StatementSummary(null, null, null);
+  readonly #byText = new LruCache<string, StatementSummary>(MAX_CACHED_TEXTS);
+  #overflowSummary = new StatementSummary(null, null, null);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -168,9 +168,9 @@ export class StatementSummaries {
     const key = `${schema ?? ''}\0${digest}`;
     const known = this.#byDigest.get(key);
     if (known !== undefined) return known;
-    if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) return this.#others;
+    if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) return this.#overflowSummary;
     const sent = text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS);
-    const sample = namesPassword(sent) || namesPassword(digest) ? null : withoutSecrets(sent);
+    const sample = mentionsPassword(sent) || mentionsPassword(digest) ? null : withoutSecrets(sent);
     const summary = new StatementSummary(schema, digest, sample);
     this.#byDigest.set(key, summary);
     return summary;
@@ -178,7 +178,7 @@ export class StatementSummaries {
 
   /** Returns the summaries that have at least one execution. */
   all(): readonly StatementSummary[] {
-    return [...this.#byDigest.values(), this.#others].filter(({ count }) => count > 0);
+    return [...this.#byDigest.values(), this.#overflowSummary].filter(({ count }) => count > 0);
   }
 
   /** Converts a monotonic time to Unix milliseconds. */
@@ -192,6 +192,6 @@ export class StatementSummaries {
     this.#byHash.clear();
     this.#byText.clear();
     this.#knownHashes = 0;
-    this.#others = new StatementSummary(null, null, null);
+    this.#overflowSummary = new StatementSummary(null, null, null);
   }
 }

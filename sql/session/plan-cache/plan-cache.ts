@@ -87,7 +87,7 @@ export class PlanCache {
           entry.schemaVersion === schemaVersion &&
           entry.settings === settings &&
           sameTypes(entry.types, types) &&
-          sameFixed(entry, values) &&
+          sameFixedLiterals(entry, values) &&
           normalized.matches(entry.skeleton)
         ) {
           if (entry.fits === undefined || entry.fits(values)) {
@@ -168,7 +168,7 @@ function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boo
   return true;
 }
 
-function sameFixed(entry: Entry, values: readonly Datum[]): boolean {
+function sameFixedLiterals(entry: Entry, values: readonly Datum[]): boolean {
   const slots = entry.plan.fixedSlots;
   for (let i = 0; i < slots.length; i++) {
     const value = values[slots[i] as number] ?? null;

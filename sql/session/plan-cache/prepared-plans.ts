@@ -10,22 +10,22 @@ import { MAX_PLANS_FOR_VALUES, MAX_PLANS_PER_TEXT } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 
 /** A plan and the conditions for which it is valid. The plans of a statement form a list, newest first. */
-export interface PlanFor {
+export interface CachedPlan {
   readonly plan: ExecutablePlan;
   readonly schemaVersion: number;
   readonly settings: PlanSettings;
   readonly types: readonly FieldType[];
-  readonly older: PlanFor | undefined;
+  readonly older: CachedPlan | undefined;
 }
 
 /** The execution for which a plan must be valid. */
-interface Execution extends Pick<PlanFor, 'schemaVersion' | 'settings'> {
+interface Execution extends Pick<CachedPlan, 'schemaVersion' | 'settings'> {
   readonly parameters: readonly BoundParameter[];
   readonly values: readonly Datum[];
 }
 
-export function knownPlan(
-  newest: PlanFor | undefined,
+export function findCachedPlan(
+  newest: CachedPlan | undefined,
   { schemaVersion, settings, parameters, values }: Execution,
 ): ExecutablePlan | undefined {
   let forOtherValues: ExecutablePlan | undefined;
@@ -58,15 +58,18 @@ function isSameType(left: FieldType, right: FieldType | undefined): boolean {
 }
 
 /** Returns the list with a new plan, and without the plans that can no longer be used. */
-export function withPlan(newest: PlanFor | undefined, made: Omit<PlanFor, 'older'>): PlanFor {
-  const kept: PlanFor[] = [];
+export function withPlan(newest: CachedPlan | undefined, made: Omit<CachedPlan, 'older'>): CachedPlan {
+  const kept: CachedPlan[] = [];
   for (let known = newest; known !== undefined && kept.length < MAX_PLANS_PER_TEXT - 1; known = known.older) {
     if (known.schemaVersion === made.schemaVersion && known.plan.isOutdated?.() !== true) kept.push(known);
   }
-  return { ...made, older: kept.reduceRight<PlanFor | undefined>((older, known) => ({ ...known, older }), undefined) };
+  return {
+    ...made,
+    older: kept.reduceRight<CachedPlan | undefined>((older, known) => ({ ...known, older }), undefined),
+  };
 }
 
-export function countPlans(newest: PlanFor | undefined): number {
+export function countPlans(newest: CachedPlan | undefined): number {
   let count = 0;
   for (let known = newest; known !== undefined; known = known.older) count++;
   return count;

@@ -5,7 +5,7 @@ import type { ParserMode, Statement } from '../../../parser/index.ts';
 import type { StatementSummaries, StatementSummary } from '../monitoring/statement-summaries.ts';
 import { MAX_PREPARED_STATEMENTS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
-import type { PlanFor } from './prepared-plans.ts';
+import type { CachedPlan } from './prepared-plans.ts';
 import type { PreparedText } from './prepared-texts.ts';
 
 export interface PreparedStatement {
@@ -16,7 +16,7 @@ export interface PreparedStatement {
   /** The default database and settings of PREPARE. Without them, the statement follows those of the session. */
   readonly settings?: PlanSettings | undefined;
   /** The newest plan, which links to the older ones. */
-  plan: PlanFor | undefined;
+  plan: CachedPlan | undefined;
   /** Gives the statement plans of its own from now on. */
   stopSharing?(): void;
   /** EXECUTE is running the statement, so a procedure that it calls must not execute it again. */
@@ -65,11 +65,11 @@ export class CachedPreparedStatement implements PreparedStatement {
     return this.text.statement;
   }
 
-  get plan(): PlanFor | undefined {
+  get plan(): CachedPlan | undefined {
     return this.text.plan;
   }
 
-  set plan(plan: PlanFor | undefined) {
+  set plan(plan: CachedPlan | undefined) {
     this.text.plan = plan;
   }
 

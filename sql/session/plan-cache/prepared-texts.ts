@@ -22,7 +22,7 @@ import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import { MAX_CLOSED_TEXTS, MAX_SHARED_TEXT_BYTES } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
-import { countPlans, type PlanFor } from './prepared-plans.ts';
+import { type CachedPlan, countPlans } from './prepared-plans.ts';
 
 /** Only these statements are shared. Others have no reusable plan, and may contain passwords. */
 const SHARED_KINDS: ReadonlySet<Statement['kind']> = new Set(['query', 'insert', 'update', 'delete']);
@@ -141,7 +141,7 @@ export class PreparedText {
   wasUsed = false;
   readonly #parsing: ParseOptions;
   #statement: Statement | undefined;
-  #plan: PlanFor | undefined;
+  #plan: CachedPlan | undefined;
 
   constructor(
     cache: PreparedTextCache,
@@ -173,11 +173,11 @@ export class PreparedText {
     return this.#statement;
   }
 
-  get plan(): PlanFor | undefined {
+  get plan(): CachedPlan | undefined {
     return this.#plan;
   }
 
-  set plan(plan: PlanFor | undefined) {
+  set plan(plan: CachedPlan | undefined) {
     this.#plan = plan;
     this.cache.charge(this);
   }

@@ -14,7 +14,8 @@ const ROTATE = 4;
 const ROTATE_NAME_AT = HEADER_BYTES + 8;
 const CHECKSUM_BYTES = 4;
 
-const TAKEN_OVER = 'A replica with the same server_uuid/server_id as this replica has connected to the source';
+const DUPLICATE_REPLICA_MESSAGE =
+  'A replica with the same server_uuid/server_id as this replica has connected to the source';
 
 export class LogReader implements DumpClient {
   readonly #client: DumpClient;
@@ -41,16 +42,16 @@ export class LogReader implements DumpClient {
     } catch (error) {
       throw error instanceof SqlError && error.errno === 1236 ? this.#error(error.message) : error;
     }
-    if (this.#end === 'taken over') throw this.#error(TAKEN_OVER);
+    if (this.#end === 'taken over') throw this.#error(DUPLICATE_REPLICA_MESSAGE);
   }
 
   /** Builds error 1236. If events have been sent, the message includes the position. */
   #error(reason: string): SqlError {
-    const place = this.#firstFile === undefined ? '' : `; ${this.#place(this.#firstFile)}.`;
+    const place = this.#firstFile === undefined ? '' : `; ${this.#positionText(this.#firstFile)}.`;
     return sqlErrors.sourceFatalErrorReadingBinlog(`${reason}${place}`);
   }
 
-  #place(firstFile: string): string {
+  #positionText(firstFile: string): string {
     const last = `'./${this.#file}' at ${this.#position}`;
     return `the first event '${firstFile}' at ${this.#request.position}, the last event read from ${last}, the last byte read from ${last}`;
   }
@@ -106,7 +107,7 @@ export class LogReader implements DumpClient {
 
   /** Sends an event. `stop` ends any wait for the client. */
   send(event: Uint8Array): Promise<void> | undefined {
-    this.#follow(Buffer.from(event.buffer, event.byteOffset, event.byteLength));
+    this.#trackPosition(Buffer.from(event.buffer, event.byteOffset, event.byteLength));
     const sent = this.#client.send(event);
     if (sent === undefined) return undefined;
     return new Promise((resolve, reject) => {
@@ -115,7 +116,7 @@ export class LogReader implements DumpClient {
     });
   }
 
-  #follow(event: Buffer): void {
+  #trackPosition(event: Buffer): void {
     if (event[TYPE_AT] !== ROTATE) {
       this.seconds = event.readUInt32LE(0) || this.seconds;
       this.#position = event.readUInt32LE(END_AT) || this.#position;

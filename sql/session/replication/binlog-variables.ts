@@ -17,7 +17,7 @@ import {
   TAG_FORMAT,
 } from '../../schema/catalog/binlog-records.ts';
 import { newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
-import { SessionKinds } from '../../schema/catalog/interned-settings.ts';
+import { SettingsInterner } from '../../schema/catalog/interned-settings.ts';
 import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { streamsOf, withMariaDbLog, withStreams } from '../../schema/catalog/side-logs.ts';
@@ -27,8 +27,8 @@ import type { ComputedVariable, GlobalVariables } from '../variables/variable-st
 import { parseReplicaSelections } from './selection/selection.ts';
 
 /** Thrown when a statement reads the log's state and must first wait until the log has all earlier commits. */
-export class LogBehind extends Error {
-  override readonly name = 'LogBehind';
+export class BinlogLagError extends Error {
+  override readonly name = 'BinlogLagError';
   readonly ready: Promise<unknown>;
 
   constructor(ready: Promise<unknown>) {
@@ -38,7 +38,7 @@ export class LogBehind extends Error {
 }
 
 /** The variables whose value requires the log to be up to date. */
-export const LOG_SETS: ReadonlySet<string> = new Set(['gtid_executed', 'gtid_purged']);
+export const GTID_SET_VARIABLES: ReadonlySet<string> = new Set(['gtid_executed', 'gtid_purged']);
 
 /** Returns the variables that are constant while the server runs. `directory` ends in a slash. */
 export function fixedLogVariables(binlog: BinaryLog | undefined, directory: Datum): [string, Datum][] {
@@ -59,7 +59,7 @@ export function computedLogVariables(binlog: BinaryLog | undefined): ReadonlyMap
 }
 
 /** Settings that are fixed in Shoal. Binlog clients query them and rely on the result. */
-const FACTS: ReadonlyMap<string, Datum> = new Map<string, Datum>([
+const FIXED_VALUES: ReadonlyMap<string, Datum> = new Map<string, Datum>([
   ['binlog_format', 'ROW'],
   ['binlog_row_value_options', ''],
   ['binlog_transaction_compression', 0],
@@ -68,8 +68,8 @@ const FACTS: ReadonlyMap<string, Datum> = new Map<string, Datum>([
 ]);
 
 /** Returns whether the value conflicts with a fixed setting, in which case SET has no effect. */
-export function contradictsLog(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
-  const fact = binlog === undefined ? undefined : FACTS.get(name);
+export function contradictsBinlog(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
+  const fact = binlog === undefined ? undefined : FIXED_VALUES.get(name);
   return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
 }
 
@@ -146,7 +146,7 @@ export class LogSettings {
   readonly #globals: GlobalVariables;
   readonly #binlog: BinaryLog;
   /** The interned session settings that are logged with transactions. */
-  readonly kinds: SessionKinds;
+  readonly kinds: SettingsInterner;
   /** The names of the side logs. */
   sides: readonly string[] = [];
 
@@ -154,7 +154,7 @@ export class LogSettings {
     this.#storage = storage;
     this.#globals = globals;
     this.#binlog = binlog;
-    this.kinds = new SessionKinds(storage);
+    this.kinds = new SettingsInterner(storage);
   }
 
   static async open(storage: Storage, globals: GlobalVariables, binlog: BinaryLog): Promise<LogSettings> {
@@ -191,7 +191,7 @@ export class LogSettings {
       await this.#adopt(String(value ?? ''));
       return true;
     }
-    if (name === 'binlog_streams' || name === 'binlog_mariadb') return this.#changeSides(name, Number(value));
+    if (name === 'binlog_streams' || name === 'binlog_mariadb') return this.#changeSideLogs(name, Number(value));
     const setting = SETTINGS[name];
     if (setting === undefined) return false;
     const end = name === 'binlog_slots' ? await this.#binlog.status() : undefined;
@@ -215,7 +215,7 @@ export class LogSettings {
   }
 
   /** Changes the side logs. New ones start at this transaction's start timestamp. */
-  async #changeSides(name: string, value: number): Promise<boolean> {
+  async #changeSideLogs(name: string, value: number): Promise<boolean> {
     const { serverUuid: uuid } = this.#binlog;
     return this.#change(async (settings, after) => {
       const place = { uuid, after, executed: (await this.#binlog.status(after)).executed };

@@ -14,13 +14,13 @@ export interface RegisteredReplica extends ReplicaRegistration {
 /** A replica is identified by its UUID or, without one, by its server id. */
 export type ReplicaIdentity = Pick<RegisteredReplica, 'uuid' | 'serverId'>;
 
-export interface Reading extends ReplicaIdentity {
+export interface ActiveDump extends ReplicaIdentity {
   readonly reader: LogReader;
 }
 
 export class ReplicaList {
   readonly #registered = new Map<number, RegisteredReplica>();
-  readonly #reading = new Map<number, Reading>();
+  readonly #activeDumps = new Map<number, ActiveDump>();
 
   register(connectionId: number, replica: RegisteredReplica): void {
     this.#registered.set(connectionId, replica);
@@ -34,25 +34,25 @@ export class ReplicaList {
    * Registers a reader and stops any older one of the same replica, whose lost connection may not have been noticed
    * yet.
    */
-  startReading(connectionId: number, reading: Reading): void {
+  startReading(connectionId: number, reading: ActiveDump): void {
     this.moved(reading);
-    this.#reading.set(connectionId, reading);
+    this.#activeDumps.set(connectionId, reading);
   }
 
   /** Stops the replica's readers, because it has reconnected here or on another gateway. */
   moved(replica: ReplicaIdentity): void {
-    for (const other of this.#reading.values()) if (isSame(other, replica)) other.reader.stop('taken over');
+    for (const other of this.#activeDumps.values()) if (isSame(other, replica)) other.reader.stop('taken over');
   }
 
   /** By connection id. */
-  get reading(): ReadonlyMap<number, Reading> {
-    return this.#reading;
+  get reading(): ReadonlyMap<number, ActiveDump> {
+    return this.#activeDumps;
   }
 
   /** Removes a connection that has closed or stopped reading. */
   leave(connectionId: number): void {
     this.#registered.delete(connectionId);
-    this.#reading.delete(connectionId);
+    this.#activeDumps.delete(connectionId);
   }
 }
 

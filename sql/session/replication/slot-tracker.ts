@@ -34,7 +34,7 @@ export class SlotTracker {
   readonly #server: TrackerContext;
   readonly #storage: Storage;
   readonly #binlog: BinaryLog;
-  readonly #rounds: PeriodicTask;
+  readonly #periodicTask: PeriodicTask;
   /** The number of unread bytes of each slot, as of the last round. */
   behindBytes: ReadonlyMap<string, number> = new Map();
 
@@ -44,16 +44,16 @@ export class SlotTracker {
     this.#binlog = binlog;
     const { timers } = server.env;
     // A round fails if the store is busy or there is no binlog node. The next round retries.
-    this.#rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round: () => this.saveProgress() });
+    this.#periodicTask = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round: () => this.saveProgress() });
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#periodicTask.start();
   }
 
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#periodicTask.close();
+    await this.#periodicTask.untilIdle();
   }
 
   async saveProgress(): Promise<void> {

@@ -42,12 +42,12 @@ const RECORDS_KEY: Key = keyOf('mshoal:resource:records');
 /** The key prefix for each gateway's demand for request units. See `quota-shares.ts`. */
 const DEMAND_PREFIX = 'mshoal:resource:demand:';
 
-const NOTHING: Records = { groups: [], watches: [] };
+const NO_RECORDS: Records = { groups: [], watches: [] };
 
 export class GroupStore {
   readonly #storage: Storage;
   #text = '';
-  #records: Records = NOTHING;
+  #records: Records = NO_RECORDS;
   readonly #groups = new Map<string, ResourceGroup>();
 
   private constructor(storage: Storage) {
@@ -65,13 +65,13 @@ export class GroupStore {
     const record = await this.#storage.getLatest(RECORDS_KEY);
     const text = record === undefined ? '' : Buffer.from(record).toString('utf8');
     if (text === this.#text) return false;
-    this.#take(text);
+    this.#loadRecords(text);
     return true;
   }
 
-  #take(text: string): void {
+  #loadRecords(text: string): void {
     this.#text = text;
-    this.#records = text === '' ? NOTHING : (JSON.parse(text) as Records);
+    this.#records = text === '' ? NO_RECORDS : (JSON.parse(text) as Records);
     this.#groups.clear();
     for (const group of this.#records.groups) this.#groups.set(groupKey(group.name), group);
   }
@@ -104,13 +104,13 @@ export class GroupStore {
     await this.#edit((records) => {
       const key = groupKey(name);
       const others = records.groups.filter((group) => groupKey(group.name) !== key);
-      const group = edit(records.groups.find((each) => !others.includes(each)) ?? this.#always(key));
+      const group = edit(records.groups.find((each) => !others.includes(each)) ?? this.#builtInGroup(key));
       if (group !== undefined && others.length >= MAX_RESOURCE_GROUPS) throw sqlErrors.outOfResources();
       return { ...records, groups: group === undefined ? others : [...others, group] };
     });
   }
 
-  #always(key: string): ResourceGroup | undefined {
+  #builtInGroup(key: string): ResourceGroup | undefined {
     return key === DEFAULT_GROUP || key === SYSTEM_GROUP ? this.find(key) : undefined;
   }
 
@@ -139,12 +139,12 @@ export class GroupStore {
 
   async #edit(change: (records: Records) => Records): Promise<void> {
     const text = await inTransaction(this.#storage, async (transaction) => {
-      const value = encodeRecord(change((await readRecord<Records>(transaction, RECORDS_KEY)) ?? NOTHING));
+      const value = encodeRecord(change((await readRecord<Records>(transaction, RECORDS_KEY)) ?? NO_RECORDS));
       transaction.put(RECORDS_KEY, value);
       return value.toString();
     });
     this.#storage.notices?.publish('settings');
-    this.#take(text);
+    this.#loadRecords(text);
   }
 
   // ---- quotas ---------------------------------------------------------------------------------------------------------

@@ -12,7 +12,7 @@ export interface Demand {
   readonly units: Readonly<Record<string, number>>;
 }
 
-const EVEN_PART = 0.1;
+const EVENLY_SPLIT_FRACTION = 0.1;
 /** A demand expires after this time, which allows for a few seconds of clock skew. */
 export const STALE_SECONDS = 15;
 
@@ -22,5 +22,5 @@ export function partOf(group: string, own: Demand, demands: readonly Demand[]): 
   const wanted = (demand: Demand): number => Math.max(0, demand.units[group] ?? 0);
   const total = current.reduce((sum, demand) => sum + wanted(demand), 0);
   const even = 1 / Math.max(1, current.length);
-  return total === 0 ? even : EVEN_PART * even + (1 - EVEN_PART) * (wanted(own) / total);
+  return total === 0 ? even : EVENLY_SPLIT_FRACTION * even + (1 - EVENLY_SPLIT_FRACTION) * (wanted(own) / total);
 }

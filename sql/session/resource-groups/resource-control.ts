@@ -17,13 +17,13 @@ import {
   type RunawayAction,
   weightOf,
 } from './resource-group.ts';
-import { Share } from './share.ts';
+import { GroupShare } from './share.ts';
 import { StatementGate } from './statement-gate.ts';
 
 const QUOTA_MS = 1000;
 const RUNAWAY_CHECK_MS = 50;
 /** The weight of a statement in COOLDOWN, relative to its group's. */
-const COOLED_WEIGHT = 1 / 16;
+const COOLDOWN_WEIGHT = 1 / 16;
 
 /** The view of a running statement that query limits need. */
 export interface LimitedProcess {
@@ -32,7 +32,7 @@ export interface LimitedProcess {
   statementText(): string;
   statementDigest(): string;
   /** Charges the statement to another share from now on. */
-  moveTo(share: Share): void;
+  moveTo(share: GroupShare): void;
   stopRunaway(): void;
 }
 
@@ -61,7 +61,7 @@ export class ResourceControl {
   /** The recent runaway queries, newest last. */
   readonly runaways: RunawayQuery[] = [];
   readonly #options: ResourceControlOptions;
-  readonly #shares = new Map<string, Share>();
+  readonly #shares = new Map<string, GroupShare>();
   /** The running statements whose group has a QUERY_LIMIT. */
   readonly #limited = new Map<LimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
   readonly #quotas: PeriodicTask;
@@ -95,7 +95,7 @@ export class ResourceControl {
 
   #hasStarted = false;
 
-  #set(share: Share, group: ResourceGroup, part = 1): void {
+  #set(share: GroupShare, group: ResourceGroup, part = 1): void {
     share.weight = weightOf(group);
     share.isBurstable = group.isBurstable;
     const rate = (group.ruPerSecond ?? Number.POSITIVE_INFINITY) * part;
@@ -105,19 +105,19 @@ export class ResourceControl {
   /**
    * Returns the share that a group's statements are charged to. A dropped or disabled group maps to the default group.
    */
-  shareOf(name: string): Share {
+  shareOf(name: string): GroupShare {
     const group = this.groups.find(name);
     const key = group === undefined || !group.isEnabled ? DEFAULT_GROUP : groupKey(name);
     let share = this.#shares.get(key);
     if (share === undefined) {
-      share = new Share(key, 1, this.#options.env.clock);
+      share = new GroupShare(key, 1, this.#options.env.clock);
       this.#set(share, this.groups.find(key)!);
       this.#shares.set(key, share);
     }
     return share;
   }
 
-  shares(): readonly Share[] {
+  shares(): readonly GroupShare[] {
     return [...this.#shares.values()];
   }
 
@@ -153,9 +153,9 @@ export class ResourceControl {
         watch.text === (watch.watch === 'EXACT' ? process.statementText() : process.statementDigest()),
     );
     if (found === undefined) return;
-    this.#remember(group, process, 'watch', found.action);
+    this.#recordRunaway(group, process, 'watch', found.action);
     if (found.action === 'KILL') throw sqlErrors.runawayQuarantined();
-    this.#act(found.action, found.switchTo, group, process);
+    this.#applyRunawayAction(found.action, found.switchTo, group, process);
   }
 
   #checkRunaways(): void {
@@ -167,18 +167,23 @@ export class ResourceControl {
     for (const [process, limit] of this.#limited) {
       if (process.runningMs < limit.elapsedMs) continue;
       this.#limited.delete(process);
-      this.#remember(limit.of, process, 'identify', limit.action);
+      this.#recordRunaway(limit.of, process, 'identify', limit.action);
       if (limit.watch !== undefined) void this.#watch(limit, process).catch(reportIfBug);
-      this.#act(limit.action, limit.group, limit.of, process);
+      this.#applyRunawayAction(limit.action, limit.group, limit.of, process);
     }
   }
 
-  #act(action: RunawayAction, switchTo: string | undefined, group: ResourceGroup, process: LimitedProcess): void {
+  #applyRunawayAction(
+    action: RunawayAction,
+    switchTo: string | undefined,
+    group: ResourceGroup,
+    process: LimitedProcess,
+  ): void {
     if (action === 'KILL') process.stopRunaway();
     else if (action === 'SWITCH_GROUP') process.moveTo(this.shareOf(switchTo ?? DEFAULT_GROUP));
     else if (action === 'COOLDOWN') {
       const { name, weight, bucket } = this.shareOf(group.name);
-      process.moveTo(new Share(name, weight * COOLED_WEIGHT, this.#options.env.clock, bucket));
+      process.moveTo(new GroupShare(name, weight * COOLDOWN_WEIGHT, this.#options.env.clock, bucket));
     }
   }
 
@@ -198,7 +203,12 @@ export class ResourceControl {
     return this.groups.watch(entry);
   }
 
-  #remember(group: ResourceGroup, process: LimitedProcess, match: RunawayQuery['match'], action: RunawayAction): void {
+  #recordRunaway(
+    group: ResourceGroup,
+    process: LimitedProcess,
+    match: RunawayQuery['match'],
+    action: RunawayAction,
+  ): void {
     if (this.runaways.length >= MAX_RUNAWAY_QUERIES) this.runaways.shift();
     this.runaways.push({
       group: group.name,

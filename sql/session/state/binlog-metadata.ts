@@ -13,8 +13,12 @@ import {
 } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { EXACT_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../../schema/catalog/binlog-records.ts';
-import { CLIENT_COLLATION, type SessionKinds, type SessionSettings } from '../../schema/catalog/interned-settings.ts';
-import type { ChangeNotes, LoggedSession, NotedSession } from '../../statement/binlog-metadata.ts';
+import {
+  CLIENT_COLLATION,
+  type SessionSettings,
+  type SettingsInterner,
+} from '../../schema/catalog/interned-settings.ts';
+import type { ChangeMetadata, LoggedSession, SessionMetadata } from '../../statement/binlog-metadata.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 
 /** The session variables that the binlog records with each transaction, and their defaults. */
@@ -30,17 +34,17 @@ const SESSION_VARIABLES: Readonly<Record<string, string | number>> = {
   auto_increment_offset: 1,
   lc_time_names: 'en_US',
 };
-const HIDDEN: ChangeNotes = { transaction: { kind: 'transaction', isHidden: true } };
+const HIDDEN: ChangeMetadata = { transaction: { kind: 'transaction', isHidden: true } };
 
 /** A snapshot of the session's logged settings. It is replaced when a variable changes. */
 class OwnSession implements LoggedSession {
-  readonly #kinds: SessionKinds;
+  readonly #kinds: SettingsInterner;
   readonly #settings: SessionSettings;
   readonly #timeZone: string;
-  #noted: NotedSession | undefined;
-  #notedWithZone: NotedSession | undefined;
+  #metadata: SessionMetadata | undefined;
+  #metadataWithZone: SessionMetadata | undefined;
 
-  constructor(variables: SessionVariables, kinds: SessionKinds, clientCollation: string | undefined) {
+  constructor(variables: SessionVariables, kinds: SettingsInterner, clientCollation: string | undefined) {
     this.#kinds = kinds;
     const names = Object.keys(SESSION_VARIABLES).filter(
       (name) => variables.getByName(name) !== SESSION_VARIABLES[name],
@@ -53,13 +57,13 @@ class OwnSession implements LoggedSession {
     this.#timeZone = String(variables.getByName('time_zone'));
   }
 
-  noted(usesTimeZone: boolean): NotedSession | undefined {
+  noted(usesTimeZone: boolean): SessionMetadata | undefined {
     if (usesTimeZone) {
-      this.#notedWithZone ??= this.#kinds.of({ ...this.#settings, time_zone: this.#timeZone });
-      return this.#notedWithZone;
+      this.#metadataWithZone ??= this.#kinds.of({ ...this.#settings, time_zone: this.#timeZone });
+      return this.#metadataWithZone;
     }
-    if (Object.keys(this.#settings).length > 0) this.#noted ??= this.#kinds.of(this.#settings);
-    return this.#noted;
+    if (Object.keys(this.#settings).length > 0) this.#metadata ??= this.#kinds.of(this.#settings);
+    return this.#metadata;
   }
 
   get tellsLocked(): boolean {
@@ -86,11 +90,11 @@ function ownCollation(variables: SessionVariables, named: string | undefined): S
 }
 
 /** Returns undefined if the binlog is disabled. */
-export function changeNotesOf(
+export function changeMetadataOf(
   variables: SessionVariables,
-  kinds: SessionKinds | undefined,
+  kinds: SettingsInterner | undefined,
   clientCollation: string | undefined,
-): ChangeNotes | undefined {
+): ChangeMetadata | undefined {
   if (variables.getByName('log_bin') !== 1) return undefined;
   if (variables.getByName('sql_log_bin') !== 1) return HIDDEN;
   const gtid = String(variables.getByName('gtid_next'));
@@ -115,7 +119,7 @@ export function changeNotesOf(
 }
 
 /** Adds the statement's text, for binlog_rows_query_log_events. */
-export function withText(notes: ChangeNotes, text: string): ChangeNotes {
+export function withText(notes: ChangeMetadata, text: string): ChangeMetadata {
   return { ...notes, statement: { kind: 'statement', ...notes.statement, text } };
 }
 

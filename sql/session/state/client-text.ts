@@ -34,11 +34,11 @@ export function clientCharsets(client: string, connection: string): ClientCharse
   return {
     declared: defined(findCharset(client) ?? findCharset('utf8mb4'), 'utf8mb4 exists'),
     client: UTF8.has(client) ? undefined : findCharset(client),
-    firstDoubtfulByte: firstDoubtfulByte(client, connection),
+    firstDoubtfulByte: lowestByteToConvert(client, connection),
   };
 }
 
-function firstDoubtfulByte(client: string, connection: string): number {
+function lowestByteToConvert(client: string, connection: string): number {
   if (connection === 'utf8mb4') return 0x100;
   if (connection === 'utf8mb3') return 0xf0;
   return connection === client && connection !== 'binary' && connection !== 'ascii' ? 0x100 : 0x80;
@@ -69,7 +69,7 @@ class Converter {
   readonly #isWide: IsWide | undefined;
   readonly #out: Uint8Array[] = [];
   /** The input before this offset has been written to `#out`. */
-  #done = 0;
+  #convertedUpTo = 0;
 
   constructor(sql: Buffer, charset: Charset, mode: SqlMode) {
     this.#sql = sql;
@@ -106,8 +106,8 @@ class Converter {
     if (!isIntroduced && this.#charset.decode(content) !== undefined) return end;
     this.#convertTo(open);
     if (!isIntroduced) this.#out.push(Buffer.from(' _binary'));
-    this.#out.push(this.#sql.subarray(open, open + 1), this.#kept(content));
-    this.#done = end - 1;
+    this.#out.push(this.#sql.subarray(open, open + 1), this.#unconvertedLiteral(content));
+    this.#convertedUpTo = end - 1;
     return end;
   }
 
@@ -138,7 +138,7 @@ class Converter {
    * Returns a literal's original bytes. A 0x5C inside a multibyte character is escaped, because the parser treats it as
    * a backslash.
    */
-  #kept(content: Buffer): Uint8Array {
+  #unconvertedLiteral(content: Buffer): Uint8Array {
     if (this.#isWide === undefined || this.#mode.noBackslashEscapes) return content;
     const sql = content.toString('latin1');
     const start = content.byteOffset - this.#sql.byteOffset;
@@ -169,9 +169,9 @@ class Converter {
   }
 
   #convertTo(end: number): void {
-    if (end <= this.#done) return;
-    const piece = this.#sql.subarray(this.#done, end);
-    this.#done = end;
+    if (end <= this.#convertedUpTo) return;
+    const piece = this.#sql.subarray(this.#convertedUpTo, end);
+    this.#convertedUpTo = end;
     const text = this.#charset.decode(piece);
     this.#out.push(text === undefined ? piece : Buffer.from(text, 'utf8'));
   }

@@ -12,7 +12,7 @@ import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/lim
 import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
 import type { LimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
 import { mayChooseGroup } from '../resource-groups/resource-group.ts';
-import type { Share } from '../resource-groups/share.ts';
+import type { GroupShare } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { SessionState } from './session-state.ts';
 
@@ -34,7 +34,7 @@ export class GroupedStatement implements LimitedProcess {
   readonly #resources: ResourceControl;
   readonly #text: Buffer;
   readonly groupName: string;
-  share: Share;
+  share: GroupShare;
   /** The statement was killed as a runaway query. */
   isRunaway = false;
   isWaiting = false;
@@ -110,7 +110,7 @@ export class GroupedStatement implements LimitedProcess {
     return createHash('sha256').update(digestText(this.#text, sqlMode)).digest('hex');
   }
 
-  moveTo(share: Share): void {
+  moveTo(share: GroupShare): void {
     this.share = share;
   }
 

@@ -6,7 +6,7 @@
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { LockTables, Statement, TableReference } from '../../../parser/index.ts';
 import { tablesOf } from '../../execution/ddl/view-references.ts';
-import { reachedTables } from '../../execution/dml/guarded-write.ts';
+import { affectedTables } from '../../execution/dml/guarded-write.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { LockRequest } from '../../schema/catalog/explicit-locks.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
@@ -73,7 +73,7 @@ export function lockRequestFor(tables: readonly LockedTable[], schema: CatalogSn
   const written = stored.filter(({ mode }) => mode === 'write');
   const write = new Set(written.map(({ table }) => table.id));
   const read = new Set(stored.map(({ table }) => table.id));
-  for (const { table, isParent } of reachedTables(schema, written)) (isParent ? read : write).add(table.id);
+  for (const { table, isParent } of affectedTables(schema, written)) (isParent ? read : write).add(table.id);
   for (const id of write) read.delete(id);
   return { read: [...read], write: [...write] };
 }

@@ -17,7 +17,7 @@ import { lockTables } from '../../execution/executor/table-guard.ts';
 import { FIRST_TEMPORARY_ID } from '../../schema/catalog/temporary-ids.ts';
 import {
   type ExecutablePlan,
-  SchemaMoved,
+  SchemaChangedError,
   type StatementKind,
   type StatementOutcome,
 } from '../../statement/statement-context.ts';
@@ -51,7 +51,7 @@ export class PlanRunner {
   readonly #session: PlanningSession;
   /** The waits of the current statement. */
   waits: StatementWaits;
-  #keepsWaits = false;
+  #keepsWaitResults = false;
   #isUntimed = false;
   /** Whether the last query did a full table scan. */
   readsWholeTable = false;
@@ -77,14 +77,14 @@ export class PlanRunner {
     this.readsWholeTable = false;
     this.rowsExamined = 0;
     this.bytesExamined = 0;
-    this.#keepsWaits = false;
+    this.#keepsWaitResults = false;
   }
 
   /**
    * Declares the next plan a retry of the same statement, so that completed waits (SLEEP, GET_LOCK) are not repeated.
    */
   keepWaits(): void {
-    this.#keepsWaits = true;
+    this.#keepsWaitResults = true;
   }
 
   /** Exempts the next plan from max_execution_time. */
@@ -131,9 +131,9 @@ export class PlanRunner {
     }
     if (outer !== undefined) return this.#runInner(plan, run, answer);
     this.readsWholeTable = plan.readsWholeTable === true && !isInProgram;
-    if (this.#keepsWaits) this.waits.restart();
+    if (this.#keepsWaitResults) this.waits.restart();
     else this.waits.clear(deadlineMs);
-    this.#keepsWaits = false;
+    this.#keepsWaitResults = false;
     state.userVariables.startStatement();
     transaction.startStatement(plan, answer.isExpression);
     const { tracer } = this.#session.env;
@@ -146,7 +146,7 @@ export class PlanRunner {
     const { planner } = this.#session;
     const { version } = planner.schema();
     await wait;
-    if (planner.schema().version !== version) throw new SchemaMoved();
+    if (planner.schema().version !== version) throw new SchemaChangedError();
     await run();
   }
 

@@ -16,7 +16,7 @@ import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { INTERNAL_ACCOUNT, type SessionAccess } from '../../schema/privilege/account-access.ts';
 import { MAX_WAIT_MS } from '../../statement/limits.ts';
 import { statementDigestText } from '../monitoring/statement-digest.ts';
-import { LOG_SETS, LogBehind } from '../replication/binlog-variables.ts';
+import { BinlogLagError, GTID_SET_VARIABLES } from '../replication/binlog-variables.ts';
 import { waitForPosition } from '../replication/channels/wait-for-position.ts';
 import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
@@ -125,7 +125,8 @@ export class SessionFunctionsView implements SessionFunctions {
   /** Throws LogBehind the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
   #requireLog(name: string): void {
     const { binlog } = this.#server;
-    if (binlog !== undefined && LOG_SETS.has(name) && !this.#state.hasReadLog) throw new LogBehind(binlog.status());
+    if (binlog !== undefined && GTID_SET_VARIABLES.has(name) && !this.#state.hasReadLog)
+      throw new BinlogLagError(binlog.status());
   }
 
   readonly statementDigestText = statementDigestText;

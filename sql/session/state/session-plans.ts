@@ -11,7 +11,7 @@ import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import { findBinding, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { type PlanRequest, type PlanSettings, requestPlan } from '../plan-cache/plan-settings.ts';
-import { LogBehind } from '../replication/binlog-variables.ts';
+import { BinlogLagError } from '../replication/binlog-variables.ts';
 import { OWN_PLANS_BYTES } from './limits.ts';
 import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
@@ -132,7 +132,7 @@ export class SessionPlans {
   /** Runs `read`. If it needs the binlog's state, waits for the binlog to catch up and runs it again. */
   withLog<T>(read: () => ValueOrPromise<T>): ValueOrPromise<T> {
     const wait = async (error: unknown): Promise<T> => {
-      if (!(error instanceof LogBehind)) throw error;
+      if (!(error instanceof BinlogLagError)) throw error;
       await error.ready;
       this.#session.state.hasReadLog = true;
       return read();
@@ -141,7 +141,7 @@ export class SessionPlans {
       const value = read();
       return isPromise(value) ? value.catch(wait) : value;
     } catch (error) {
-      if (!(error instanceof LogBehind)) throw error;
+      if (!(error instanceof BinlogLagError)) throw error;
       return wait(error);
     }
   }

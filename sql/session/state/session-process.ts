@@ -5,7 +5,7 @@
 
 import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
-import { textForLists } from '../../../parser/index.ts';
+import { textForProcessList } from '../../../parser/index.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
@@ -56,7 +56,7 @@ export class SessionProcess implements Process {
   #lockingTs: Ts | undefined;
   #killed: 'query' | 'connection' | undefined;
   /** The client has disconnected without being killed. */
-  #hasLeft = false;
+  #hasDisconnected = false;
   /** Whether the running statement may commit something. It is undefined until the statement has been analyzed. */
   #mayCommit: boolean | undefined;
 
@@ -108,7 +108,7 @@ export class SessionProcess implements Process {
 
   info(): string | null {
     const text = this.statementText();
-    return text === null ? null : textForLists(text, this.#session.state.sqlMode);
+    return text === null ? null : textForProcessList(text, this.#session.state.sqlMode);
   }
 
   statementText(): string | null {
@@ -117,7 +117,10 @@ export class SessionProcess implements Process {
 
   lastStatement(): string | null {
     if (this.#lastText === undefined || !this.transaction.inTransaction) return null;
-    return textForLists(this.#lastText.toString('utf8', 0, this.#lastTextBytes).trim(), this.#session.state.sqlMode);
+    return textForProcessList(
+      this.#lastText.toString('utf8', 0, this.#lastTextBytes).trim(),
+      this.#session.state.sqlMode,
+    );
   }
 
   /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
@@ -146,14 +149,14 @@ export class SessionProcess implements Process {
 
   /** Ends the running statement and the session, but lets a commit complete. */
   interrupt(): void {
-    if (this.#killed === undefined) this.#hasLeft = true;
+    if (this.#killed === undefined) this.#hasDisconnected = true;
     this.#killed = 'connection';
     this.#interruptWaits();
   }
 
   /** As in MySQL, a statement that may commit something runs to its end without its client. Others are interrupted. */
   clientLeft(): void {
-    if (this.#killed === undefined) this.#hasLeft = true;
+    if (this.#killed === undefined) this.#hasDisconnected = true;
     if (this.#mayCommit === false) this.interrupt();
   }
 
@@ -164,7 +167,7 @@ export class SessionProcess implements Process {
   /** Called when the statement, or one that it runs, is about to start. */
   declareEffect(mayCommit: boolean): void {
     this.#mayCommit ||= mayCommit;
-    if (this.#hasLeft) this.clientLeft();
+    if (this.#hasDisconnected) this.clientLeft();
   }
 
   #interruptWaits(): void {
@@ -180,7 +183,8 @@ export class SessionProcess implements Process {
   /** Throws 1317 if the statement or its connection was killed. */
   checkKilled(): void {
     // A commit that the client has requested completes, even if the client does not wait for the result.
-    if (this.#killed === undefined || (this.#hasLeft && this.#session.transaction.committer.isCommitting)) return;
+    if (this.#killed === undefined || (this.#hasDisconnected && this.#session.transaction.committer.isCommitting))
+      return;
     throw this.turn?.isRunaway ? sqlErrors.runawayInterrupted() : sqlErrors.queryInterrupted();
   }
 

@@ -18,8 +18,8 @@ import {
 } from '../../../engine/index.ts';
 import type { ReadOptions, ReplicaRead } from '../../../tikv-lite/index.ts';
 import { type ResultCharset, resultCharsetOf } from '../../protocol/mysql/messages/result-charset.ts';
-import type { SessionKinds } from '../../schema/catalog/interned-settings.ts';
-import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
+import type { SettingsInterner } from '../../schema/catalog/interned-settings.ts';
+import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import { Diagnostics } from '../../statement/diagnostics.ts';
 import { literalCollation } from '../../statement/literal-collation.ts';
 import { NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
@@ -27,7 +27,7 @@ import { versionIdOf } from '../variables/announced-version.ts';
 import { parseSqlMode } from '../variables/sql-mode.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
-import { changeNotesOf } from './binlog-metadata.ts';
+import { changeMetadataOf } from './binlog-metadata.ts';
 import { type ClientCharsets, clientCharsets } from './client-text.ts';
 import { type PlanSharing, SessionPlanning } from './session-planning.ts';
 import { SessionTracker } from './session-tracker.ts';
@@ -39,7 +39,7 @@ interface SharedState extends PlanSharing {
   /** The tracker that large user variables are charged to. */
   readonly memory?: MemoryTracker | undefined;
   /** The interned session settings of the binlog. */
-  readonly kinds?: SessionKinds | undefined;
+  readonly kinds?: SettingsInterner | undefined;
 }
 
 export class SessionState {
@@ -83,7 +83,7 @@ export class SessionState {
   /** `tidb_replica_read`, or undefined to read from leaders. */
   reads: ReadOptions | undefined;
   /** The binlog metadata that is attached to each change, or undefined if the binlog is disabled. */
-  changeNotes: ChangeNotes | undefined;
+  changeNotes: ChangeMetadata | undefined;
   /** `binlog_rows_query_log_events`: the statement's text is logged too. */
   logsTexts = false;
   readonly systemZone: TimeZone;
@@ -135,7 +135,7 @@ export class SessionState {
     this.maxExecutionMs = this.number('max_execution_time');
     this.longQueryMs = this.number('long_query_time') * 1000;
     this.reads = readOptions(this.variables.getByName('tidb_replica_read') as string);
-    this.changeNotes = changeNotesOf(this.variables, this.#shared.kinds, this.clientCollation);
+    this.changeNotes = changeMetadataOf(this.variables, this.#shared.kinds, this.clientCollation);
     this.logsTexts = this.variables.getByName('binlog_rows_query_log_events') === 1;
     if (this.variables.getByName('tidb_snapshot') === '') this.snapshot = undefined;
     this.planning.invalidate();

@@ -9,7 +9,7 @@ import { type FieldType, forEachSequentially, SpillableRowBuffer, sqlErrors } fr
 import type { ConnectionControl, ConnectionIdentity, ResultWriter } from '../../protocol/mysql/session-port.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { SessionAccess } from '../../schema/privilege/account-access.ts';
-import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
+import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { OwnLocks } from '../../statement/statement-context.ts';
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
@@ -113,7 +113,7 @@ export class Session implements RunningSession {
     return this.locks.hasTables || this.locks.backupName !== undefined ? this.locks : undefined;
   }
 
-  get changeNotes(): ChangeNotes | undefined {
+  get changeNotes(): ChangeMetadata | undefined {
     const { changeNotes, logsTexts } = this.state;
     return logsTexts && changeNotes !== undefined ? withText(changeNotes, this.process.runningText()) : changeNotes;
   }

@@ -26,9 +26,9 @@ const OFFSET = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
 const MICROS_PER_MS = 1000;
 
 /** Returns whether the statement has an AS OF TIMESTAMP or TO TIMESTAMP clause. */
-export function namesTime(statement: Statement): boolean {
+export function hasAsOfClause(statement: Statement): boolean {
   if (statement.kind === 'flashback-to-timestamp') return true;
-  return (isQuery(statement) || copiesRows(statement)) && timesIn(statement).length > 0;
+  return (isQuery(statement) || copiesRows(statement)) && asOfExpressions(statement).length > 0;
 }
 
 function isQuery({ kind }: Statement): boolean {
@@ -50,9 +50,9 @@ export async function sourceTimestamp(
   source: Buffer,
   parameters: readonly BoundParameter[],
 ): Promise<Ts | undefined> {
-  if (isQuery(statement) || !namesTime(statement)) return undefined;
+  if (isQuery(statement) || !hasAsOfClause(statement)) return undefined;
   if (statement.kind !== 'flashback-to-timestamp')
-    return await commonTime(session, timesIn(statement), source, parameters);
+    return await commonTime(session, asOfExpressions(statement), source, parameters);
   const { time, tables } = statement;
   const ts =
     typeof time === 'string' ? await tsoOf(session, time) : await commonTime(session, [time], source, parameters);
@@ -67,7 +67,7 @@ async function tsoOf({ server }: Session, digits: string): Promise<Ts> {
 }
 
 /** Throws 1105 or 1792 for a statement that a historical transaction cannot run, because it writes. */
-export function checkAllowedInPast(
+export function checkAllowedInStaleRead(
   { state, transaction }: Session,
   statement: Statement,
   traits: StatementTraits,
@@ -95,7 +95,7 @@ export async function historicalReadOf(
   const { transaction, state, locks } = session;
   const { past } = transaction.mode;
   if (!isQuery(statement)) return past;
-  const times = timesIn(statement);
+  const times = asOfExpressions(statement);
   if (times.length > 0) {
     if (transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
     if (past?.origin === 'transaction')
@@ -216,7 +216,7 @@ function latestOccurrence({ env, state }: Session, local: DateTime): DateTime {
 }
 
 /** Returns the AS OF expressions of all tables, including those of subqueries. */
-function timesIn(statement: Statement): Expression[] {
+function asOfExpressions(statement: Statement): Expression[] {
   const times: Expression[] = [];
   for (const node of treeNodes(statement)) {
     if ('asOf' in node && node.asOf !== undefined) times.push(node.asOf as Expression);

@@ -27,7 +27,7 @@ import { StatementSpill } from './statement-spill.ts';
  * The delay before moving to a helper process. Starting one blocks the event loop too, so clients that were held up get
  * their responses first, even after a commit.
  */
-const BEFORE_HELPER_MS = 10;
+const BEFORE_OFFLOAD_MS = 10;
 
 /** The part of the session that expressions use. */
 export interface EvaluatingSession extends FrameHost {
@@ -150,16 +150,16 @@ export class StatementEvaluation extends Frame implements EvaluationContext {
   beforeLongCall(step?: LongCallStep): void {
     if (this.longCalls === 'stay') return;
     this.longCalls = 'met';
-    throw new StatementSuspended(this.#beforeHelper(step));
+    throw new StatementSuspended(this.#beforeOffload(step));
   }
 
   /** Finishes the call in time slices first, because a call that fails needs no helper. */
-  async #beforeHelper(step: LongCallStep | undefined): Promise<void> {
+  async #beforeOffload(step: LongCallStep | undefined): Promise<void> {
     const { timers } = this.#session.env;
     do {
       await yieldNow(timers);
       this.checkInterrupted();
     } while (step?.() === false);
-    await pause(timers, BEFORE_HELPER_MS);
+    await pause(timers, BEFORE_OFFLOAD_MS);
   }
 }

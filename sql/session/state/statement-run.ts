@@ -16,7 +16,7 @@ import {
 } from '../../../engine/index.ts';
 import { loadFile } from '../../execution/files/server-files.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
+import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { DiagnosticsMark } from '../../statement/diagnostics.ts';
 import type { InnerStatements } from '../../statement/inner-statements.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
@@ -55,7 +55,7 @@ export interface RunningSession extends EvaluatingSession {
   /** Undefined if the session holds no explicit locks. */
   readonly ownLocks?: OwnLocks | undefined;
   /** See `StatementContext.changeNotes`. It is absent in read-only sessions. */
-  readonly changeNotes?: ChangeNotes | undefined;
+  readonly changeNotes?: ChangeMetadata | undefined;
   readonly replicatedStep?: ReplicatedStep | undefined;
   /** Clears a pending KILL QUERY that has already had its effect. */
   outliveKill(): void;
@@ -140,7 +140,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
     return this.#session.replicatedStep;
   }
 
-  get changeNotes(): ChangeNotes | undefined {
+  get changeNotes(): ChangeMetadata | undefined {
     return this.#session.changeNotes;
   }
 

@@ -24,12 +24,12 @@ export interface WaitingSession extends TaskOwner {
 }
 
 /** The result of a wait. */
-type Answer = number | string | Uint8Array | null;
+type WaitResult = number | string | Uint8Array | null;
 
 export class StatementWaits {
   readonly #env: Env;
   readonly #session: WaitingSession;
-  readonly #answers: Answer[] = [];
+  readonly #results: WaitResult[] = [];
   /** The effects of calls that ran while the statement was suspended, by sequence number. */
   #effects: Map<number, () => void> | undefined;
   #cursor = 0;
@@ -58,7 +58,7 @@ export class StatementWaits {
     this.#deadlineMs = deadlineMs;
     this.isOverdue = false;
     this.wasWokenUp = false;
-    if (this.#answers.length > 0) this.#answers.length = 0;
+    if (this.#results.length > 0) this.#results.length = 0;
     this.#effects = undefined;
     this.#cursor = 0;
   }
@@ -79,25 +79,25 @@ export class StatementWaits {
     this.#wake?.();
   }
 
-  #known(): Answer | undefined {
-    const answer = this.#answers[this.#cursor];
+  #recordedResult(): WaitResult | undefined {
+    const answer = this.#results[this.#cursor];
     if (answer !== undefined) this.#cursor++;
     return answer;
   }
 
   sleep(seconds: number): number {
-    const known = this.#known();
+    const known = this.#recordedResult();
     if (known !== undefined) return Number(known);
-    if (this.wasWokenUp) return this.#answer(1);
+    if (this.wasWokenUp) return this.#recordResult(1);
     this.#isSleeping = true;
     return this.#suspend(seconds * 1000, 1, () => () => undefined);
   }
 
   getLock(locks: UserLocks, name: string, connectionId: number, timeoutSeconds: number): number {
-    const known = this.#known();
+    const known = this.#recordedResult();
     if (known !== undefined) return Number(known);
-    if (locks.tryTake(name, connectionId)) return this.#answer(1);
-    if (timeoutSeconds === 0) return this.#answer(0);
+    if (locks.tryTake(name, connectionId)) return this.#recordResult(1);
+    if (timeoutSeconds === 0) return this.#recordResult(0);
     if (locks.wouldDeadlock(name, connectionId)) throw sqlErrors.userLockDeadlock();
     const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : timeoutSeconds * 1000;
     return this.#suspend(timeoutMs, 0, (granted) => locks.wait(name, connectionId, () => granted(1)));
@@ -105,18 +105,18 @@ export class StatementWaits {
 
   /** Returns the result of `act`, which runs only once, however often the statement restarts. */
   once(act: () => number | null): number | null {
-    const known = this.#known();
-    return known === undefined ? this.#answer(act()) : (known as number | null);
+    const known = this.#recordedResult();
+    return known === undefined ? this.#recordResult(act()) : (known as number | null);
   }
 
   /** Calls `action` `times` times. If that takes long, most calls are made while the statement is suspended. */
   repeat(times: number, action: () => void): void {
     const own = this.#cursor;
-    if (this.#known() !== undefined) {
+    if (this.#recordedResult() !== undefined) {
       this.#effects?.get(own)?.();
       return;
     }
-    this.#answer(0);
+    this.#recordResult(0);
     const task = new Task(this.#env, this.#session, statementDeadline(this.#deadlineMs));
     // Waits inside one call use the following sequence numbers, and their results are discarded before the next call.
     const calls = new RepeatedCalls(
@@ -124,7 +124,7 @@ export class StatementWaits {
       () => {
         this.#cursor = own + 1;
         action();
-        if (this.#answers.length > own + 1) this.#answers.length = own + 1;
+        if (this.#results.length > own + 1) this.#results.length = own + 1;
       },
       task,
       this.#env.clock,
@@ -157,15 +157,15 @@ export class StatementWaits {
   /**
    * Suspends the statement until `request` resolves, and returns its result after the restart. KILL aborts the signal.
    */
-  ask<Value extends Answer>(request: (signal: AbortSignal) => Promise<Value>): Value {
-    const known = this.#known();
+  ask<Value extends WaitResult>(request: (signal: AbortSignal) => Promise<Value>): Value {
+    const known = this.#recordedResult();
     if (known !== undefined) return known as Value;
     const controller = new AbortController();
     this.#wake = () => controller.abort();
     const ready = request(controller.signal).then(
       (answer) => {
         this.#wake = undefined;
-        this.#answers.push(answer);
+        this.#results.push(answer);
       },
       (error: unknown) => {
         this.#wake = undefined;
@@ -175,8 +175,8 @@ export class StatementWaits {
     throw new StatementSuspended(ready);
   }
 
-  #answer<Value extends number | null>(value: Value): Value {
-    this.#answers.push(value);
+  #recordResult<Value extends number | null>(value: Value): Value {
+    this.#results.push(value);
     this.#cursor++;
     return value;
   }
@@ -194,7 +194,7 @@ export class StatementWaits {
         timer.cancel();
         this.#isSleeping = false;
         this.#wake = undefined;
-        this.#answers.push(value);
+        this.#results.push(value);
         resolve();
       };
       const giveUp = start((value) => finish(value));

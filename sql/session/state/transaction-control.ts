@@ -40,7 +40,7 @@ import {
   type ExecutablePlan,
   type IndexedTable,
   type RowCounts,
-  SchemaMoved,
+  SchemaChangedError,
   type StatementTransaction,
 } from '../../statement/statement-context.ts';
 import { RowCountChanges } from './row-count-changes.ts';
@@ -239,8 +239,8 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Returns `value` after a wait. Throws SchemaMoved if the schema has changed since the statement was planned. */
-  #planned<T>(value: T): T {
-    if (this.#settings.schema().version !== this.#statement.schemaVersion) throw new SchemaMoved();
+  #checkSchemaVersion<T>(value: T): T {
+    if (this.#settings.schema().version !== this.#statement.schemaVersion) throw new SchemaChangedError();
     return value;
   }
 
@@ -251,7 +251,7 @@ export class TransactionControl implements StatementTransaction {
   consistentReader(): ValueOrPromise<Reader> {
     if (this.#statement.ts !== undefined) {
       this.#touched = true;
-      this.#statement.reader ??= this.#held(
+      this.#statement.reader ??= this.#pinSnapshot(
         this.#snapshot(this.#statement.ts, { ...this.#settings.reads(), isStale: true }),
         this.#statement.readersLeft,
       );
@@ -262,16 +262,18 @@ export class TransactionControl implements StatementTransaction {
     if (this.isAutocommit) {
       if (this.#transaction !== undefined) return this.#transaction;
     } else if (!this.mode.readsCommitted) {
-      return this.#view.repaired ?? this.#view.reader ?? chain(this.#openView(), (view) => this.#planned(view));
+      return (
+        this.#view.repaired ?? this.#view.reader ?? chain(this.#openView(), (view) => this.#checkSchemaVersion(view))
+      );
     }
     this.#touched = true;
     const statement = this.#statement.readersLeft;
     const reader = chain(this.freshTs(), (ts): Reader => {
-      this.#planned(ts);
+      this.#checkSchemaVersion(ts);
       const own = this.#transaction;
       if (own !== undefined) return own.currentReader(ts);
       this.#statement.readTs = ts;
-      return this.#held(this.#snapshot(ts, this.#settings.reads()), statement);
+      return this.#pinSnapshot(this.#snapshot(ts, this.#settings.reads()), statement);
     });
     this.#statement.reader = reader;
     return reader;
@@ -344,7 +346,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Protects the snapshot from garbage collection until the statement ends. */
-  #held(snapshot: Snapshot, statement: number): Snapshot {
+  #pinSnapshot(snapshot: Snapshot, statement: number): Snapshot {
     if (statement === this.#statement.readersLeft) this.#statement.release = snapshot.hold();
     return snapshot;
   }
@@ -360,7 +362,7 @@ export class TransactionControl implements StatementTransaction {
 
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {
     const value = this.#storage.getLatest(key, this.#checkInterrupted);
-    return isPromise(value) ? value.then((late) => this.#planned(late)) : value;
+    return isPromise(value) ? value.then((late) => this.#checkSchemaVersion(late)) : value;
   }
 
   lockable(): ValueOrPromise<Transaction> {
@@ -392,7 +394,7 @@ export class TransactionControl implements StatementTransaction {
       const begunHere = attempt === 1 && checkpoint === undefined && !hasWaited ? this.#transaction : undefined;
       const ts = begunHere?.startTs ?? this.freshTs();
       const scope = this.#statement;
-      scope.forUpdateTs = chain(ts, (ready) => (scope.lockedAt = this.#planned(ready)));
+      scope.forUpdateTs = chain(ts, (ready) => (scope.lockedAt = this.#checkSchemaVersion(ready)));
     }
     return this.#statement.forUpdateTs as ValueOrPromise<Ts>;
   }
@@ -433,7 +435,7 @@ export class TransactionControl implements StatementTransaction {
 
   #commitStatement(): ValueOrPromise<void> {
     this.mode.forgetNext();
-    if (this.#transaction === undefined) return this.#forget();
+    if (this.#transaction === undefined) return this.#resetState();
     // Locks of a statement without writes protect nothing after it, so whether they were lost does not matter.
     if (this.#transaction.sizeBytes === 0) this.#transaction.ranges?.forgetSince(NO_TS);
     return this.#transaction.isDirty ? this.commit() : this.rollback();
@@ -474,11 +476,11 @@ export class TransactionControl implements StatementTransaction {
     this.#explicit = true;
     this.mode.start(options.readOnly, options.past);
     if (options.snapshot && this.mode.past === undefined && this.mode.isolation === 'REPEATABLE-READ')
-      return chain(this.#openView(), () => this.#pinExactly());
+      return chain(this.#openView(), () => this.#pinExactSchema());
   }
 
   /** Pins the exact schema at the view's timestamp, including recent changes by other servers. */
-  #pinExactly(): Promise<void> | undefined {
+  #pinExactSchema(): Promise<void> | undefined {
     const view = this.#view.reader;
     return this.#settings.followSchema(defined(this.viewTs, 'the read view is open'))?.then((schema) => {
       if (this.#view.reader === view) this.#view.pinned = schema;
@@ -494,14 +496,14 @@ export class TransactionControl implements StatementTransaction {
   /** Throws TransactionError; the transaction is over in any case. */
   commit(): ValueOrPromise<void> {
     const transaction = this.#transaction;
-    this.#forget();
+    this.#resetState();
     return transaction && this.committer.commit(transaction);
   }
 
   rollback(): ValueOrPromise<void> {
     const transaction = this.#transaction;
     this.#rowCounts?.undo();
-    this.#forget();
+    this.#resetState();
     return transaction && this.committer.rollback(transaction);
   }
 
@@ -531,7 +533,7 @@ export class TransactionControl implements StatementTransaction {
     this.mode.replace(previous);
   }
 
-  #forget(): void {
+  #resetState(): void {
     this.#transaction = undefined;
     this.#view.close();
     this.#beginCheckpoint = undefined;
@@ -559,7 +561,7 @@ export class TransactionControl implements StatementTransaction {
   /** Detaches the open transaction from the session, for XA PREPARE. */
   handOver(): Transaction | undefined {
     const transaction = this.#transaction;
-    this.#forget();
+    this.#resetState();
     return transaction;
   }
 

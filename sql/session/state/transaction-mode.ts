@@ -33,7 +33,7 @@ export class TransactionMode {
   #characteristics: TransactionCharacteristics | undefined;
   #next: Partial<TransactionCharacteristics> | undefined;
   /** The time that the running statement has chosen for itself. */
-  #statementPast: HistoricalRead | undefined;
+  #statementStaleRead: HistoricalRead | undefined;
 
   constructor(settings: ModeSettings) {
     this.#settings = settings;
@@ -41,7 +41,7 @@ export class TransactionMode {
 
   /** The time at which the open or next transaction reads, or undefined for the present. Every read follows it. */
   get past(): HistoricalRead | undefined {
-    return this.#statementPast ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
+    return this.#statementStaleRead ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
   }
 
   get isolation(): IsolationLevel {
@@ -66,10 +66,10 @@ export class TransactionMode {
 
   /** Runs one statement as a historical transaction. */
   readingAt(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
-    const outer = this.#statementPast;
-    this.#statementPast = past;
+    const outer = this.#statementStaleRead;
+    this.#statementStaleRead = past;
     return withFinally(run, () => {
-      this.#statementPast = outer;
+      this.#statementStaleRead = outer;
     });
   }
 

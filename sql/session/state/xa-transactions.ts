@@ -97,10 +97,10 @@ export class XaTransactions {
   readonly #branches = new Map<string, Branch>();
   /** The XIDs that a statement on this server is deciding, with the number of such statements. */
   readonly #deciding = new Map<string, number>();
-  readonly #rounds: PeriodicTask;
+  readonly #recoveryTask: PeriodicTask;
   /** The number of record changes by this server, and its value before a round that found no record. */
   #changes = 0;
-  #emptyAt = -1;
+  #emptyAtChangeCount = -1;
   /** One notice per recovery round is enough, because gateways keep polling while they find records. */
   #hasPublished = false;
   /** The ids of the overdue transactions that are in the log. */
@@ -110,32 +110,32 @@ export class XaTransactions {
   constructor(options: XaTransactionsOptions) {
     this.#options = options;
     const round = (): Promise<void> | undefined =>
-      options.gateways === undefined && this.#emptyAt === this.#changes ? undefined : this.#recoveryRound();
+      options.gateways === undefined && this.#emptyAtChangeCount === this.#changes ? undefined : this.#recoveryRound();
     const failed = (error: unknown): void => {
       if (!this.#isFailing)
         options.logger?.warn({ err: error }, 'failed to check for unfinished XA transactions; will retry');
       this.#isFailing = true;
     };
-    this.#rounds = notifiedTask({
+    this.#recoveryTask = notifiedTask({
       timers: options.env.timers,
       notices: options.storage.notices,
       topics: ['xa'],
       pollMs: RECOVERY_INTERVAL_MS,
       delayMs: RECOVERY_INTERVAL_MS,
-      notifiedMs: () => (this.#emptyAt === this.#changes ? LOST_NOTICE_MS : RECOVERY_INTERVAL_MS),
+      notifiedMs: () => (this.#emptyAtChangeCount === this.#changes ? LOST_NOTICE_MS : RECOVERY_INTERVAL_MS),
       round,
       failed,
     });
   }
 
   start(): void {
-    this.#rounds.startNow();
+    this.#recoveryTask.startNow();
   }
 
   /** Prepared transactions stay in the store, except volatile ones. */
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#recoveryTask.close();
+    await this.#recoveryTask.untilIdle();
     for (const branch of [...this.#branches.values()]) {
       if (branch.isVolatile === true) await branch.transaction?.rollback();
       else if (branch.phase === 'prepared') this.#ended(branch, false);
@@ -355,7 +355,7 @@ export class XaTransactions {
     const { prepared } = this.#options.storage;
     const locks = locksOf(record);
     if (locks === undefined || prepared === undefined) return NO_TS;
-    if (record.state === 'committing') return prepared.commit(locks, noteWriteOf(record, locks));
+    if (record.state === 'committing') return prepared.commit(locks, metadataWriteOf(record, locks));
     await prepared.rollBack(locks);
     return NO_TS;
   }
@@ -364,7 +364,7 @@ export class XaTransactions {
   async #cleanUp(record: XaRecord, commitTs: Ts): Promise<void> {
     const locks = locksOf(record);
     if (locks !== undefined) {
-      const key = noteWriteOf(record, locks)?.key;
+      const key = metadataWriteOf(record, locks)?.key;
       const ranges = key === undefined ? locks.ranges : [{ start: key, end: nextKey(key) }, ...locks.ranges];
       await this.#options.storage.prepared?.release({ ...locks, ranges }, commitTs);
     }
@@ -379,7 +379,7 @@ export class XaTransactions {
     this.#hasPublished = false;
     const ts = await storage.currentTs();
     const records = await readXaRecords(storage, ts);
-    this.#emptyAt = records.length === 0 ? changes : -1;
+    this.#emptyAtChangeCount = records.length === 0 ? changes : -1;
     this.#report(preparedOf(records), ts);
     const ids = new Set(records.map(({ id }) => id));
     for (const [name, branch] of this.#branches) {
@@ -389,7 +389,7 @@ export class XaTransactions {
     const failures: unknown[] = [];
     for (const record of records) {
       if (record.state === 'prepared' || this.#deciding.has(uniqueNameOf(record.xid))) continue;
-      if (this.#rounds.isClosed || !serverLocks.enterCommit()) return;
+      if (this.#recoveryTask.isClosed || !serverLocks.enterCommit()) return;
       await this.#settle(record, storage.snapshot(ts)).catch((error: unknown) => failures.push(error));
       serverLocks.leaveCommit();
     }
@@ -473,7 +473,7 @@ function preparedOf(records: readonly XaRecord[]): readonly XaRecord[] {
   return records.filter(({ state }) => state === 'prepared').sort(byAge);
 }
 
-function noteWriteOf({ note }: XaRecord, { startTs }: PreparedLocks): KvPair | undefined {
+function metadataWriteOf({ note }: XaRecord, { startTs }: PreparedLocks): KvPair | undefined {
   return note && { key: binlogNoteKey({ startTs, order: 0 }, note), value: encodeBinlogNote(note) };
 }
 

@@ -56,7 +56,7 @@ const COMBINATIONS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** Accepted and without effect: modes of MySQL 5.7 that dumps still set. */
-const FORGOTTEN = new Set([
+const REMOVED_MODES = new Set([
   'NO_AUTO_CREATE_USER',
   'NO_FIELD_OPTIONS',
   'NO_KEY_OPTIONS',
@@ -78,7 +78,7 @@ export function normalizeSqlMode(text: string): string {
   const chosen = new Set<string>();
   for (const word of text.split(',')) {
     const mode = word.trim().toUpperCase();
-    if (mode === '' || FORGOTTEN.has(mode)) continue;
+    if (mode === '' || REMOVED_MODES.has(mode)) continue;
     const combination = COMBINATIONS.get(mode);
     if (combination !== undefined) for (const part of combination) chosen.add(part);
     else if (MODES.includes(mode)) chosen.add(mode);

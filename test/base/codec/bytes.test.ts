@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partOf, readBinary, readUtf8, utf8Room, writeBinary, writeUtf8 } from '../../../base/index.ts';
+import { maxUtf8Bytes, partOf, readBinary, readUtf8, writeBinary, writeUtf8 } from '../../../base/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
 test('the string read and write helpers match Buffer and stay within the bounds of a view', () => {
@@ -25,7 +25,7 @@ test('the UTF-8 size estimate is never below the encoded size, and is exact for 
   for (const character of ['a', 'é', '€', '😀', '\ud800']) {
     for (const count of [1, 4095, 100_000]) {
       const text = character.repeat(count);
-      const bytes = Buffer.alloc(utf8Room(text));
+      const bytes = Buffer.alloc(maxUtf8Bytes(text));
       const written = writeUtf8(bytes, 0, text);
       assert.ok(bytes.subarray(0, written).equals(Buffer.from(text)));
       if (count === 100_000) assert.equal(bytes.length, written);

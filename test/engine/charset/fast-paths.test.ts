@@ -9,7 +9,7 @@ import { unicodeCiWeights } from '../../../engine/charset/data/unicode-ci.ts';
 import { implicitWeights, WeightTable } from '../../../engine/charset/weight-table.ts';
 import { type WeightedOrderOptions, weightedOrder } from '../../../engine/charset/weighted-order.ts';
 import { likeMatcher } from '../../../engine/expression/functions/like.ts';
-import { ANY_CHARACTER, ANY_SEQUENCE, fitsPattern } from '../../../engine/expression/text/wildcards.ts';
+import { ANY_CHARACTER, ANY_SEQUENCE, matchesPattern } from '../../../engine/expression/text/wildcards.ts';
 import { fc } from '../../support/fast-check.ts';
 
 /** Among them are ignorable characters, expansions, contractions, and pairs that are equal in some collations. */
@@ -49,7 +49,7 @@ test('LIKE by character classes equals LIKE by comparing each pair of characters
       for (const collation of COLLATIONS) {
         const matches = likeMatcher(source, '\\', collation);
         for (const subject of [other, likely, likely.toUpperCase(), likely + other]) {
-          const expected = fitsPattern([...subject], elements, (a, b) => collation.compare(a, b) === 0);
+          const expected = matchesPattern([...subject], elements, (a, b) => collation.compare(a, b) === 0);
           assert.equal(matches(subject), expected, `${JSON.stringify([subject, source])} in ${collation.name}`);
         }
       }
@@ -68,7 +68,7 @@ test('LIKE finds a literal at any position of a long string', () => {
       for (const collation of COLLATIONS) {
         const matches = likeMatcher(`%${word}%`, '\\', collation);
         for (const subject of variants.map((variant) => before + filler + variant + filler + '.'.repeat(64))) {
-          const expected = fitsPattern([...subject], elements, (a, b) => collation.compare(a, b) === 0);
+          const expected = matchesPattern([...subject], elements, (a, b) => collation.compare(a, b) === 0);
           assert.equal(matches(subject), expected, `${JSON.stringify([subject, word])} in ${collation.name}`);
         }
       }

@@ -5,8 +5,8 @@ import {
   type EvaluationContext,
   fieldTypes,
   mayTakeLong,
-  Pace,
-  Paced,
+  TimeSlicedOperator,
+  TimeSlicer,
 } from '../../../engine/index.ts';
 import { call, column, constant, ints } from './harness.ts';
 
@@ -25,7 +25,7 @@ function world() {
 
 test('the batch size doubles while rows are fast to process, and drops as soon as they are slow', async () => {
   const { state, context } = world();
-  const paced = new Paced(numbers(100), context);
+  const paced = new TimeSlicedOperator(numbers(100), context);
   const pieces: number[] = [];
   const rows: unknown[] = [];
   await paced.open();
@@ -44,10 +44,10 @@ test('a predicate evaluated in chunks selects the same rows, yields between chun
   const source = numbers(100);
   await source.open();
   const batch = (await source.next())!;
-  assert.deepEqual(await new Pace(context).select(predicate, batch), predicate.select(batch, context));
+  assert.deepEqual(await new TimeSlicer(context).select(predicate, batch), predicate.select(batch, context));
   assert.equal(state.turns, 8);
   state.isKilled = true;
-  assert.throws(() => new Pace(context).select(predicate, batch), /killed/);
+  assert.throws(() => new TimeSlicer(context).select(predicate, batch), /killed/);
 });
 
 test('an expression with a nested REGEXP counts as potentially slow, unless its arguments are constant', () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { verifyStandaloneDirectory } from '../../../pd/index.ts';
-import type { Round } from '../../../pd/replica/journal.ts';
+import type { JournalRecord } from '../../../pd/replica/journal.ts';
 import { type MemberInit, openMember } from '../../../pd/replica/open-member.ts';
 import { parseInitialCluster } from '../../../pd/rpc/index.ts';
 import { type DirectoryImage, damagesOf, imageOf, openDamaged, scratchDirectory } from '../../support/file-damage.ts';
@@ -17,7 +17,7 @@ function open(directory: string, beginning: MemberInit = { kind: 'group', member
   return openMember(realEnv.disk, directory, 'pd', beginning);
 }
 
-function vote(term: number): Round {
+function vote(term: number): JournalRecord {
   return { hardState: { term, vote: 1, commit: 1 }, entries: [] };
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Journal, type Round } from '../../../pd/replica/journal.ts';
+import { Journal, type JournalRecord } from '../../../pd/replica/journal.ts';
 import type { Entry } from '../../../raft/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
@@ -10,11 +10,11 @@ function entry(index: number, text: string): Entry {
   return { type: 'EntryNormal', term: 2, index, data: new Uint8Array(Buffer.from(text)) };
 }
 
-function round(index: number, text: string): Round {
+function round(index: number, text: string): JournalRecord {
   return { hardState: { term: 2, vote: 1, commit: index - 1 }, snapshot: undefined, entries: [entry(index, text)] };
 }
 
-const FIRST: Round = {
+const FIRST: JournalRecord = {
   hardState: { term: 1, vote: 0, commit: 1 },
   snapshot: { index: 1, term: 1, confState: CONF_STATE, data: new Uint8Array(Buffer.from('{}')) },
   entries: [],

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseQuestion } from '../../../pd/client/admin-requests.ts';
-import type { AdminAnswer, AdminQuestion } from '../../../pd/index.ts';
+import { parseAdminRequest } from '../../../pd/client/admin-requests.ts';
+import type { AdminRequest, AdminResponse } from '../../../pd/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 
@@ -17,10 +17,10 @@ async function cluster(seed: number, stores = 3): Promise<SyntheticCluster> {
   return made;
 }
 
-function ask<Question extends AdminQuestion>(
+function ask<Question extends AdminRequest>(
   { world, driver }: SyntheticCluster,
   question: Question,
-): Promise<AdminAnswer<Question['kind']>> {
+): Promise<AdminResponse<Question['kind']>> {
   return world.settle(driver.admin.ask(question));
 }
 
@@ -104,8 +104,8 @@ test('a manually added operator is executed, or rejected with the reason', async
 
 test('a malformed or unknown admin request is rejected', () => {
   for (const text of ['', 'null', '[]', '{"kind":"toString"}', '{"kind":"region"}', '{"kind":"region","regionId":"1"}'])
-    assert.throws(() => parseQuestion(text), /malformed or not supported/, text);
-  assert.deepEqual(parseQuestion('{"kind":"region","regionId":1}'), { kind: 'region', regionId: 1 });
+    assert.throws(() => parseAdminRequest(text), /malformed or not supported/, text);
+  assert.deepEqual(parseAdminRequest('{"kind":"region","regionId":1}'), { kind: 'region', regionId: 1 });
 });
 
 test('columnar nodes keep their shard numbers on a rejoin, and are renumbered when one is removed', async () => {

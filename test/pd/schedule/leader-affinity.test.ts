@@ -7,7 +7,7 @@ import { pdpb } from '../../../base/rpc/index.ts';
 import { StoreActivities } from '../../../pd/cluster/store-activities.ts';
 import type { ScheduleConfig } from '../../../pd/index.ts';
 import { activityFromProto, activityToProto } from '../../../pd/rpc/convert-activity.ts';
-import { claimsOf } from '../../../pd/schedule/affinity/client-demand.ts';
+import { leaderDemandOf } from '../../../pd/schedule/affinity/client-demand.ts';
 import { ActivityMeter } from '../../../tikv-lite/txn/activity-meter.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { anActivity, aStore } from '../support/fixtures.ts';
@@ -168,7 +168,7 @@ test('an even load that starts and stops creates no leader affinity when nodes r
       const gatewayRequests = 1000 * activeSeconds + 20;
       const demand = new Map([[1 as RegionId, gatewayRequests]]);
       activities.heard(storeId, anActivity({ activeSeconds, gatewayRequests, demand }), 1000 * nowS);
-      assert.equal(claimsOf(activities, storeId).regions.size, 0);
+      assert.equal(leaderDemandOf(activities, storeId).regions.size, 0);
     }
   }
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AdminAnswer, AdminQuestion, Region, RuleJson } from '../../../pd/index.ts';
+import type { AdminRequest, AdminResponse, Region, RuleJson } from '../../../pd/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 
@@ -19,10 +19,10 @@ async function zoned(seed: number, regions = 6): Promise<SyntheticCluster> {
   return made;
 }
 
-function ask<Question extends AdminQuestion>(
+function ask<Question extends AdminRequest>(
   { world, driver }: SyntheticCluster,
   question: Question,
-): Promise<AdminAnswer<Question['kind']>> {
+): Promise<AdminResponse<Question['kind']>> {
   return world.settle(driver.admin.ask(question));
 }
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StoreId } from '../../../base/index.ts';
-import type { StoreAnswer } from '../../../pd/index.ts';
+import type { StoreResponse } from '../../../pd/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { aStore } from '../support/fixtures.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
@@ -19,7 +19,7 @@ async function clusterOf(stores: number): Promise<SyntheticCluster> {
 }
 
 async function shown(cluster: SyntheticCluster, id: number): Promise<readonly [string, ...string[]]> {
-  const stores: readonly StoreAnswer[] = await cluster.driver.admin.ask({ kind: 'stores' });
+  const stores: readonly StoreResponse[] = await cluster.driver.admin.ask({ kind: 'stores' });
   const store = stores.find(({ storeId }) => storeId === id);
   assert.ok(store !== undefined);
   return [store.state, ...(store.troubles ?? []).map(({ kind }) => kind)];

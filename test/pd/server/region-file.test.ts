@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
-import { unheardInfo } from '../../../pd/cluster/region-info.ts';
+import { infoWithoutHeartbeat } from '../../../pd/cluster/region-info.ts';
 import { RegionFile } from '../../../pd/state/region-file.ts';
 import { SimulatedDisk, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aRegion } from '../support/fixtures.ts';
@@ -28,11 +28,11 @@ test('closing the region file waits for the running write and then saves later c
   const file = new RegionFile(disk, timers, PATH);
   const { tree } = file;
 
-  tree.put(unheardInfo(aRegion({ id: 2, end: 'm' }), undefined));
+  tree.put(infoWithoutHeartbeat(aRegion({ id: 2, end: 'm' }), undefined));
   file.changed();
   await world.run(5001);
   assert.equal(disk.underWay, 1);
-  tree.put(unheardInfo(aRegion({ id: 3, start: 'm' }), undefined));
+  tree.put(infoWithoutHeartbeat(aRegion({ id: 3, start: 'm' }), undefined));
   file.changed();
   await world.settle(file.close());
   assert.equal(disk.mostUnderWay, 1);

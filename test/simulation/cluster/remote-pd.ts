@@ -11,8 +11,8 @@ import {
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
-  type AdminAnswer,
-  type AdminQuestion,
+  type AdminRequest,
+  type AdminResponse,
   type GcState,
   type Inventory,
   longPollMsOf,
@@ -101,7 +101,7 @@ export class RemotePd implements PdClient {
     return this.#call((pd) => pd.getAllStores(options));
   }
 
-  ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
+  ask<Question extends AdminRequest>(question: Question): Promise<AdminResponse<Question['kind']>> {
     return this.#call((pd) => pd.ask(question), longPollMsOf(question));
   }
 

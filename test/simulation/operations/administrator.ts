@@ -4,7 +4,7 @@
  */
 
 import { type Key, keyToBytes, NO_TS, type StoreId, type Ts } from '../../../base/index.ts';
-import { type AdminOperator, type AdminQuestion, PdError, type Region } from '../../../pd/index.ts';
+import { type AdminOperator, type AdminRequest, PdError, type Region } from '../../../pd/index.ts';
 import { isJoint } from '../cluster/churn.ts';
 import { Host } from '../cluster/host.ts';
 import { RemotePd } from '../cluster/remote-pd.ts';
@@ -142,7 +142,7 @@ export class Administrator {
     }
   }
 
-  async #ask(question: AdminQuestion): Promise<true> {
+  async #ask(question: AdminRequest): Promise<true> {
     await this.#pd.ask(question);
     return true;
   }

@@ -1,7 +1,7 @@
 /** Planted bugs in the replication from a cluster to its columnar replicas. */
 
 import type { Ts } from '../../../base/index.ts';
-import { readOrder, tsBytes } from '../../../sql/columnar/replica-frames.ts';
+import { decodeCommand, tsBytes } from '../../../sql/columnar/replica-frames.ts';
 import { ChunkReader } from '../../../sql/columnar/storage/segments/chunk-reader.ts';
 import { planCluster } from '../cluster/faults.ts';
 import type { Carrier } from '../columnar/columnar-process.ts';
@@ -16,13 +16,13 @@ const AHEAD = 300n << 18n;
 /** One batch of changes of thirty gets lost. */
 function losing(): Carrier {
   let changes = 0;
-  return (order) => (readOrder(order).order === 'change' && ++changes % 30 === 0 ? undefined : order);
+  return (order) => (decodeCommand(order).order === 'change' && ++changes % 30 === 0 ? undefined : order);
 }
 
 /** Advances the replica's resolved ts beyond the changes that it has received. */
 function hasty(order: Buffer): Buffer {
-  if (readOrder(order).order !== 'resolve') return order;
-  const resolved = readOrder(order).rest.readBigUInt64LE(0);
+  if (decodeCommand(order).order !== 'resolve') return order;
+  const resolved = decodeCommand(order).rest.readBigUInt64LE(0);
   return Buffer.concat([order.subarray(0, 1), tsBytes((resolved + AHEAD) as Ts)]);
 }
 

@@ -5,8 +5,8 @@ import type { Disk, Ts } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
 import {
   decodeReplicaAck,
+  encodeCommand,
   filesOf,
-  orderBytes,
   type ReplicaAck,
   type ReplicaCommand,
   tsBytes,
@@ -44,7 +44,7 @@ export class FedReplica {
   }
 
   async send(command: ReplicaCommand, body: Uint8Array = new Uint8Array(0), number = this.number): Promise<ReplicaAck> {
-    return decodeReplicaAck(await this.replicas.receive(number, Buffer.concat([orderBytes(command), body])));
+    return decodeReplicaAck(await this.replicas.receive(number, Buffer.concat([encodeCommand(command), body])));
   }
 
   async resume(): Promise<Ts | undefined> {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
 import type { TableView } from '../../../sql/columnar/storage/table-view.ts';
-import { hashedView, type Share, stripedView, stripesOf } from '../../../sql/columnar/threads/split-view.ts';
+import { hashedView, stripedView, stripesOf, type ThreadShare } from '../../../sql/columnar/threads/split-view.ts';
 import { changeOf, follow, replicaOf, rowsOf, tableOf, ts } from './storage/small-tables.ts';
 
 const THREADS = 3;
@@ -32,7 +32,7 @@ const clustered = viewOf((handle) => (handle % 300 === 1 ? null : (handle >> 2) 
 // Its values also lie below and above those of the other table.
 const scattered = viewOf((handle) => (handle % 11 === 0 ? null : ((handle * 7919) % 400) - 200));
 
-function checkShares(split: (view: TableView, share: Share) => TableView): void {
+function checkShares(split: (view: TableView, share: ThreadShare) => TableView): void {
   const owners = new Map<Datum | undefined, number>();
   for (const view of [clustered, scattered]) {
     const shares = Array.from({ length: THREADS }, (_, index) => rowsOf(split(view, { index, count: THREADS }), table));

@@ -42,7 +42,9 @@ test('spatial indexes in a snapshot of an older version are backfilled', { timeo
   await assertBackfilled(async (sql) => (await db.query(sql)).rows.map((row) => Object.values(row).join(' ')));
 });
 
-test('spatial indexes in a backup of an older version are backfilled without a binlog entry', { timeout: 120_000 }, async () => {
+test('spatial indexes in a backup of an older version are backfilled without a binlog entry', {
+  timeout: 120_000,
+}, async () => {
   await using server = await openBackedServer(realEnv.disk, '22222222-2222-2222-2222-222222222222');
   await server.rows(`RESTORE DATABASE * FROM 'local://${join(files, 'backup')}'`);
   await assertBackfilled((sql) => server.rows(sql));

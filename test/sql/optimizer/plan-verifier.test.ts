@@ -37,5 +37,6 @@ describe('the plan verifier', () => {
   });
 
   for (const [title, plan, message] of FAULTS)
-    it(`the plan verifier reports ${title}`, () => assert.throws(() => verifyRewrite('tested', original, plan), message));
+    it(`the plan verifier reports ${title}`, () =>
+      assert.throws(() => verifyRewrite('tested', original, plan), message));
 });

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PlacementSettings } from '../../../sql/schema/catalog/placement-policy.ts';
-import { meaningOf } from '../../../sql/schema/placement/policy-rules.ts';
+import { compilePolicy } from '../../../sql/schema/placement/policy-rules.ts';
 import { flowOf } from '../../../sql/schema/placement/yaml-flow.ts';
 
 /** `leader 1 region in us` and so on, one a rule. */
 function rulesOf(settings: PlacementSettings): readonly string[] {
-  return meaningOf(settings).rules.map(({ role, count, constraints }) =>
+  return compilePolicy(settings).rules.map(({ role, count, constraints }) =>
     [`${role} ${count}`, ...constraints.map(({ key, op, values }) => `${key} ${op} ${values.join(',')}`)].join(' & '),
   );
 }
@@ -36,7 +36,7 @@ const MEANINGS: readonly (readonly [settings: PlacementSettings, rules: readonly
 
 test('placement options become the same placement rules as in TiDB', () => {
   for (const [settings, rules] of MEANINGS) assert.deepEqual(rulesOf(settings), rules, JSON.stringify(settings));
-  assert.deepEqual(meaningOf({ SURVIVAL_PREFERENCES: '[region, host]' }).locationLabels, ['region', 'host']);
+  assert.deepEqual(compilePolicy({ SURVIVAL_PREFERENCES: '[region, host]' }).locationLabels, ['region', 'host']);
 });
 
 test('constraint lists and dictionaries are parsed as YAML', () => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { readSessionKinds } from '../../../sql/schema/catalog/interned-settings.ts';
+import { readInternedSettings } from '../../../sql/schema/catalog/interned-settings.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 
 test('all session settings stored for the binlog are read even if each scan page has only one record', async () => {
@@ -16,5 +16,5 @@ test('all session settings stored for the binlog are read even if each scan page
     batchGet: () => new Map(),
     scan: () => ({ next: () => pairs.splice(0, 1), close: () => undefined }),
   };
-  assert.deepEqual([...(await readSessionKinds(reader)).keys()], [1, 2]);
+  assert.deepEqual([...(await readInternedSettings(reader)).keys()], [1, 2]);
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { defined, realEnv } from '../../../base/index.ts';
 import { fieldTypes, identityOf } from '../../../engine/index.ts';
 import { openSql, type SqlLayer } from '../../../sql/index.ts';
-import { collectedKey, tableCountKey } from '../../../sql/schema/catalog/meta-keys.ts';
+import { tableCountKey, tableStatisticsKey } from '../../../sql/schema/catalog/meta-keys.ts';
 import { inTransaction } from '../../../sql/schema/catalog/metadata-transaction.ts';
 import type { ColumnEstimates, TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
 import { validateCollected } from '../../../sql/schema/statistics/valid-statistics.ts';
@@ -107,7 +107,7 @@ test('invalid statistics that an earlier version stored are repaired, and keep t
     await writer.query(statement);
   const table = defined(first.catalog.snapshot().table('d', 'a'), 'the table exists');
   await writer.close();
-  const keys = [collectedKey(identityOf(table)), tableCountKey(table.id)];
+  const keys = [tableStatisticsKey(identityOf(table)), tableCountKey(table.id)];
   const stored = await Promise.all(
     keys.map(async (key) => Buffer.from(defined(await storage.getLatest(key), 'it is stored')).toString()),
   );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MIN_KEY, NO_TS } from '../../../base/index.ts';
-import { ChangesGone } from '../../../tikv-lite/index.ts';
+import { ChangesCollectedError } from '../../../tikv-lite/index.ts';
 import { openMemoryStore } from '../../sql/support/memory-store.ts';
 
 test('a subscription fails without a resolved ts if the GC safe point passes it during its initial scan', async (t) => {
@@ -17,5 +17,5 @@ test('a subscription fails without a resolved ts if the GC safe point passes it 
   const listener = { changes: () => undefined, resolved: () => assert.fail('it went on') };
   const subscription = feed.subscribe({ ranges: [{ start: MIN_KEY }], after, listener, failed: () => undefined });
   t.after(() => subscription.close());
-  await assert.rejects(subscription.reach(later), ChangesGone);
+  await assert.rejects(subscription.reach(later), ChangesCollectedError);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { NO_TS, type PeerId, type RegionId, type StoreId, type Ts } from '../../../base/index.ts';
 import { RecentWrites } from '../../../tikv-lite/feed/recent-writes.ts';
 import { nameOfCheckpoint } from '../../../tikv-lite/raftstore/checkpoint-scope.ts';
-import { firstRegionAlone } from '../../../tikv-lite/raftstore/open-store.ts';
+import { singleReplicaRegion } from '../../../tikv-lite/raftstore/open-store.ts';
 
 const REGION = 2 as RegionId;
 
@@ -21,7 +21,7 @@ test('after a Raft snapshot, the buffer of recent writes is trusted only from a 
 });
 
 test('a checkpoint taken while a Raft snapshot is applied has a different name from one taken afterwards', () => {
-  const replica = { region: firstRegionAlone(1 as StoreId), peerId: 3 as PeerId, index: 90, term: 7 };
+  const replica = { region: singleReplicaRegion(1 as StoreId), peerId: 3 as PeerId, index: 90, term: 7 };
   assert.notEqual(
     nameOfCheckpoint([{ ...replica, state: 'applying' }]),
     nameOfCheckpoint([{ ...replica, state: 'normal' }]),

@@ -13,7 +13,7 @@ import type {
   WriteOptions,
 } from '../../../tikv-lite/kv/kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
-import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 
 function overlayOf(writes: ReadonlyMap<Key, Uint8Array>, range: KeyRange, reverse: boolean): PendingPair[] {
   const pairs = [...writes].filter(([key]) => rangeContains(range, key)).map(([key, value]) => ({ key, value }));
@@ -85,7 +85,7 @@ export class FaultEngine implements KvEngine {
     const failure = this.#failure ?? this.#strike();
     if (isRefusing && options.keep !== true) return Promise.reject(this.#refusal());
     if (failure === undefined) return this.#inner.write(operations, options);
-    for (const operation of keyByKey(operations))
+    for (const operation of toKeyOperations(operations))
       this.#waiting.set(operation.key, operation.kind === 'put' ? operation.value : TOMBSTONE);
     return Promise.reject(failure);
   }

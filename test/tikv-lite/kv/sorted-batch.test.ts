@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, NO_TS } from '../../../base/index.ts';
 import { CachedEngine, MemoryEngine } from '../../../tikv-lite/index.ts';
-import { keyByKey, type SortedBatch } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { type SortedBatch, toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { TombstoneRanges } from '../../../tikv-lite/kv/tombstone-ranges.ts';
 import { decodeCommand, encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
 import { fc } from '../../support/fast-check.ts';
@@ -127,6 +127,6 @@ test('a Raft entry of many ascending data keys is decoded as sorted batches, and
     const command = decodeCommand(encodeWrite(1, operations));
     assert.ok(command.kind === 'write');
     assert.equal(command.operations.length, decodedCount);
-    assert.deepEqual(keyByKey(command.operations), operations);
+    assert.deepEqual(toKeyOperations(command.operations), operations);
   }
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS, type Ts } from '../../../base/index.ts';
 import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
-import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { KeySpace } from './key-space.ts';
 
@@ -37,7 +37,7 @@ test('a bulk insert is written as sorted batches, which yield the same CDC event
   assert.equal(newestTs, 30n);
   assert.ok(operations.every(newRecordOf));
   const told = committedVersions(operations);
-  assert.deepEqual(told, committedVersions(keyByKey(operations)));
+  assert.deepEqual(told, committedVersions(toKeyOperations(operations)));
   assert.deepEqual(
     told.map((change) => [change.key, change.order, change.commitTs]),
     inserts.map(({ key, order }) => [key, order, 30n]),

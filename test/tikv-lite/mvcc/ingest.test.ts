@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
 import { FixedWidthPairs } from '../../../engine/index.ts';
 import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
-import { ingest, ingestEven } from '../../../tikv-lite/mvcc/commands/ingest.ts';
+import { ingest, ingestFixedWidth } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { KeySpace, ts } from './key-space.ts';
 
@@ -76,7 +76,7 @@ test('a fixed-width batch is ingested like individual pairs, or declined if one 
       Buffer.from('old'),
     );
     const [even, single] = [new KeySpace(), new KeySpace()];
-    const changes = ingestEven(even.reader, pairs)!;
+    const changes = ingestFixedWidth(even.reader, pairs)!;
     assert.deepEqual(committedVersions(changes.operations), []);
     even.apply(changes);
     single.apply(ingest(single.reader, { pairs: pairs.toPairs(), asOf: NO_TS, areDistinct: false }).changes);
@@ -84,7 +84,7 @@ test('a fixed-width batch is ingested like individual pairs, or declined if one 
     assert.deepEqual(even.records('d'), single.records('d'));
     const written = new KeySpace();
     written.put(pairs.last, 10, 11, { op: 'delete' });
-    assert.equal(ingestEven(written.reader, pairs), undefined);
+    assert.equal(ingestFixedWidth(written.reader, pairs), undefined);
   }
 });
 

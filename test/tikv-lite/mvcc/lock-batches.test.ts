@@ -4,7 +4,7 @@ import { type Key, NO_TS, type TableId } from '../../../base/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
 import { largeLockIn, PrewrittenKeys } from '../../../tikv-lite/feed/prewritten-versions.ts';
 import type { KvReader, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
-import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { MANY_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
 import { KeySpace, ts } from './key-space.ts';
@@ -61,7 +61,7 @@ test('a large prewrite writes its locks as one sorted batch, with the same recor
   const singles = mutations.flatMap((mutation) => written(space, [mutation]));
   const operations = written(space, mutations);
   assert.equal(operations.length, 1);
-  assert.deepEqual(keyByKey(operations), singles);
+  assert.deepEqual(toKeyOperations(operations), singles);
   assert.deepEqual(written(space, mutations.toReversed()), singles.toReversed());
 });
 
@@ -77,7 +77,7 @@ test('a sorted batch of locks yields the same CDC events as individual locks, wi
   space.locks.clear();
   space.put(keyAt(104), 300, 301);
   const changes = await told(operations).changes(space.engine, () => true);
-  assert.deepEqual(changes, await told(keyByKey(operations)).changes(space.engine, () => true));
+  assert.deepEqual(changes, await told(toKeyOperations(operations)).changes(space.engine, () => true));
   assert.deepEqual(
     changes.map(({ key, order, oldValue }) => [key, order, oldValue?.toString()]),
     mutations

@@ -11,7 +11,9 @@ import { openNetworkedCluster } from './network.ts';
 
 const { clock, timers, random } = realEnv;
 
-test('calls to an unreachable store go through another store until the direct connection works again', { timeout: 60_000 }, async (context) => {
+test('calls to an unreachable store go through another store until the direct connection works again', {
+  timeout: 60_000,
+}, async (context) => {
   const { driver, nodes } = await openNetworkedCluster(context, 2);
   const [leader, follower] = nodes;
   assert.ok(leader?.server.guard !== undefined && follower !== undefined);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, type StoreId } from '../../../base/index.ts';
-import { LocalPdClient, type LossAnswer, PlacementDriver, type RecoveryRecord } from '../../../pd/index.ts';
+import { type DataLossReport, LocalPdClient, PlacementDriver, type RecoveryRecord } from '../../../pd/index.ts';
 import { PdWorker } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
@@ -73,8 +73,8 @@ class Machines {
   }
 
   /** Returns the data that would be lost, once the stores have reported their replicas. */
-  async losses(storeIds: readonly number[]): Promise<LossAnswer> {
-    const ask = (): LossAnswer => this.driver.recovery.losses(storeIds as readonly StoreId[]);
+  async losses(storeIds: readonly number[]): Promise<DataLossReport> {
+    const ask = (): DataLossReport => this.driver.recovery.losses(storeIds as readonly StoreId[]);
     await this.cluster.until('the stores tell what they hold', () => ask().waitingFor.length === 0);
     return ask();
   }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type Key, keyOf, NO_TS, type PeerId, type RegionId, type Ts } from '../../../base/index.ts';
 import type { Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
-import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { dataKey, statusKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf, decodeStatus, newestStatusOf } from '../../../tikv-lite/mvcc/version.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
@@ -100,7 +100,7 @@ class Host extends LoneHost {
     const writes = t.mock.method(this.memory, 'write').mock;
     return () => {
       const counts: Record<string, number> = {};
-      for (const { key } of writes.calls.flatMap((call) => keyByKey(call.arguments[0])))
+      for (const { key } of writes.calls.flatMap((call) => toKeyOperations(call.arguments[0])))
         if (/^[a-z]/.test(key)) counts[key[0]!] = (counts[key[0]!] ?? 0) + 1;
       return counts;
     };

@@ -20,13 +20,13 @@ import { ONE_PC_MAX_BYTES, OnePhaseCommit } from './one-phase-commit.ts';
 import { TwoPhaseCommit, unlock } from './two-phase-commit.ts';
 
 /** The batch size for new keys that no reader can see yet. */
-const NEW_KEYS_PIECE = 1024;
+const NEW_KEYS_PER_CHUNK = 1024;
 
 export function commitTransaction(context: ClientContext, committing: Committing): ValueOrPromise<Committed> {
   const { buffer, locked, startTs, hasUnlockedInserts } = committing;
   const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_NEW_KEYS : FEW_COMMITTED_KEYS;
   if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few)
-    return commitInPieces(context, committing);
+    return commitInChunks(context, committing);
   const mutations = mutationsOf(committing);
   if (mutations.length === 0) return { commitTs: startTs };
   if (committing.writesNewKeys && mayIngest(context, committing, mutations))
@@ -61,7 +61,7 @@ async function ingestNewKeys(
   return commitMutations(context, committing, left);
 }
 
-async function commitInPieces(context: ClientContext, committing: Committing): Promise<Committed> {
+async function commitInChunks(context: ClientContext, committing: Committing): Promise<Committed> {
   const mutations = await sortMutations(context, committing);
   if (committing.writesNewKeys) return commitNewKeys(context, committing, mutations);
   return commitMutations(context, committing, mutations);
@@ -103,7 +103,7 @@ async function commitNewKeys(
 ): Promise<Committed> {
   let commitTs = committing.startTs;
   for (let at = 0; at < mutations.length; ) {
-    const end = mutations.endOfPiece(at, NEW_KEYS_PIECE, ONE_PC_MAX_BYTES / 4);
+    const end = mutations.endOfPiece(at, NEW_KEYS_PER_CHUNK, ONE_PC_MAX_BYTES / 4);
     const piece = mutations.slice(at, end);
     at = end;
     let sizeBytes = 0;

@@ -66,12 +66,12 @@ export function asMany(mutations: readonly Mutation[]): ManyMutations {
     slice: (from, to) => mutations.slice(from, to),
     keys: (from, to) => lockingKeys(mutations.slice(from, to)),
     endOfPiece: (from, maxKeys, maxBytes) =>
-      endOfPiece(from, Math.min(mutations.length, from + maxKeys), maxBytes, (at) => mutations[at]!.value?.length ?? 0),
+      endOfChunk(from, Math.min(mutations.length, from + maxKeys), maxBytes, (at) => mutations[at]!.value?.length ?? 0),
   };
 }
 
 /** Returns the end of the values from `from` on that fit into `maxBytes`. At least one is included. */
-function endOfPiece(from: number, limit: number, maxBytes: number, lengthAt: (at: number) => number): number {
+function endOfChunk(from: number, limit: number, maxBytes: number, lengthAt: (at: number) => number): number {
   let end = from;
   for (let bytes = 0; end < limit; end++) {
     bytes += lengthAt(end);
@@ -123,7 +123,7 @@ class SortedMutations implements ManyMutations {
 
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number {
     const lengthAt = (at: number): number => this.#writes.buffer.get(this.#keys[at]!)?.value?.length ?? 0;
-    return endOfPiece(from, Math.min(this.length, from + maxKeys), maxBytes, lengthAt);
+    return endOfChunk(from, Math.min(this.length, from + maxKeys), maxBytes, lengthAt);
   }
 }
 
@@ -170,7 +170,7 @@ class PackedMutations implements ManyMutations {
 
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number {
     const limit = Math.min(this.length, from + maxKeys);
-    return endOfPiece(from, limit, maxBytes, (at) => this.#packed.valueLengthOf(this.#order[at]!));
+    return endOfChunk(from, limit, maxBytes, (at) => this.#packed.valueLengthOf(this.#order[at]!));
   }
 }
 

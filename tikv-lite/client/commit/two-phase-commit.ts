@@ -45,7 +45,7 @@ const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
 const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
 const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
 /** The locks of a large transaction are written as sorted batches, which is much cheaper than removing them. */
-const LOCAL_RUN = { ...LOCAL_BATCH, keys: 512 };
+const LOCAL_SORTED_BATCH = { ...LOCAL_BATCH, keys: 512 };
 
 /**
  * In a single process, a large transaction waits this long for its remaining keys to be committed. That work saturates
@@ -64,7 +64,7 @@ interface PrewriteMode {
 }
 
 /** A slice of the mutations of a large transaction. */
-interface Piece {
+interface Chunk {
   readonly start: number;
   readonly end: number;
   /** All slices below this key are finished. */
@@ -79,9 +79,9 @@ interface Batch {
 export class TwoPhaseCommit implements HeartBeatSender {
   readonly #state: CommitState;
   readonly #batch: typeof LOCAL_BATCH;
-  /** The keys that may be locked by now. A large transaction counts them in `#begun` instead. */
+  /** The keys that may be locked by now. A large transaction counts them in `#startedMutations` instead. */
   #prewritten: Key[] = [];
-  #begun = 0;
+  #startedMutations = 0;
   /** The regions in which a small transaction has prewritten keys. */
   readonly #regions: KeyRange[] = [];
   #isPrimaryCommitted = false;
@@ -91,7 +91,11 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   constructor(state: CommitState) {
     this.#state = state;
-    this.#batch = state.context.router.isRemote ? REMOTE_BATCH : state.many === undefined ? LOCAL_BATCH : LOCAL_RUN;
+    this.#batch = state.context.router.isRemote
+      ? REMOTE_BATCH
+      : state.many === undefined
+        ? LOCAL_BATCH
+        : LOCAL_SORTED_BATCH;
   }
 
   async run(): Promise<Committed> {
@@ -118,7 +122,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         keyCount: mutations.length,
         ranges,
       });
-      await this.#prewritePieces({ isAsync: false, minCommitTs: NO_TS });
+      await this.#prewriteChunks({ isAsync: false, minCommitTs: NO_TS });
     } catch (error) {
       await this.giveUp(regionFailure(error));
     }
@@ -127,14 +131,14 @@ export class TwoPhaseCommit implements HeartBeatSender {
   async #commitInBatches(): Promise<Committed> {
     let minCommitTs: Ts | undefined;
     this.#prewritten = [];
-    this.#begun = 0;
+    this.#startedMutations = 0;
     try {
       const fits = this.#fitsAsyncCommit();
       const validates = this.#state.committing.ranges?.needsValidation === true;
-      const reads = fits && validates ? await this.#carriedReads() : undefined;
+      const reads = fits && validates ? await this.#readsToValidate() : undefined;
       const isAsync = fits && (!validates || reads !== undefined);
       const lowest = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
-      minCommitTs = await this.#prewritePieces({ isAsync, minCommitTs: lowest, reads });
+      minCommitTs = await this.#prewriteChunks({ isAsync, minCommitTs: lowest, reads });
     } catch (error) {
       return this.giveUp(regionFailure(error));
     }
@@ -151,27 +155,27 @@ export class TwoPhaseCommit implements HeartBeatSender {
     return committed;
   }
 
-  async #carriedReads(): Promise<readonly RangeRead[] | undefined> {
+  async #readsToValidate(): Promise<readonly RangeRead[] | undefined> {
     const { committing, few = [] } = this.#state;
     if (committing.ranges?.combinesRequests !== true) return undefined;
     return committing.ranges.readsFor((await this.#batches(few)).map(({ region }) => region));
   }
 
   /** Returns the commit_ts of an async commit, or undefined for an ordinary two-phase commit. */
-  async #prewritePieces(mode: PrewriteMode): Promise<Ts | undefined> {
+  async #prewriteChunks(mode: PrewriteMode): Promise<Ts | undefined> {
     if (this.#state.few !== undefined) return this.#prewriteAll(this.#state.few, mode, this.#prewritten);
     const many = this.#state.many!;
     await runYielding(this.#state.context.timers, this.#batch.pieces, () => {
-      if (this.#begun === many.length) return undefined;
+      if (this.#startedMutations === many.length) return undefined;
       this.#state.checkInterrupted();
-      const from = this.#begun;
-      this.#begun = this.#endOfPiece(many, from, LOCAL_RUN.keys);
-      return this.#prewriteAll(many.slice(from, this.#begun), mode).then(() => undefined);
+      const from = this.#startedMutations;
+      this.#startedMutations = this.#endOfChunk(many, from, LOCAL_SORTED_BATCH.keys);
+      return this.#prewriteAll(many.slice(from, this.#startedMutations), mode).then(() => undefined);
     });
     return undefined;
   }
 
-  #endOfPiece(many: ManyMutations, from: number, localKeys: number): number {
+  #endOfChunk(many: ManyMutations, from: number, localKeys: number): number {
     const { keys, bytes, atOnce } = this.#batch;
     if (this.#state.context.router.isRemote) return many.endOfPiece(from, keys * atOnce, bytes * atOnce);
     return many.endOfPiece(from, localKeys, bytes);
@@ -298,36 +302,36 @@ export class TwoPhaseCommit implements HeartBeatSender {
         }),
       );
     const isLeft = (key: Key): boolean => !this.#isPrimaryCommitted || key !== this.#state.primary;
-    if (many === undefined) return this.#lastOfAll(inKeyBatches(context, this.#keys().filter(isLeft), commit));
+    if (many === undefined) return this.#releaseBufferAfter(inKeyBatches(context, this.#keys().filter(isLeft), commit));
     const { garbage, router } = this.#state.context;
-    const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
+    const commitPiece = ({ start, end, from }: Chunk): Promise<void> => {
       if (router.trustsHints !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
       // In a single process, pass the mutations again so that the store need not read them from the locks.
       const mutations = many.slice(start, end);
       const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));
       return commit(lockingKeys(mutations), { known, from });
     };
-    return this.#lastOfAll(this.#forPieces(many, commitPiece));
+    return this.#releaseBufferAfter(this.#forEachChunk(many, commitPiece));
   }
 
   /** Releases the write buffer when `work` ends. */
-  #lastOfAll(work: Promise<void>): Promise<void> {
+  #releaseBufferAfter(work: Promise<void>): Promise<void> {
     return work.finally(() => this.#state.committing.buffer.release());
   }
 
   /** Calls `work`, in key order, for each slice of a large transaction that may hold locks. */
-  #forPieces(many: ManyMutations, work: (piece: Piece) => Promise<void>): Promise<void> {
+  #forEachChunk(many: ManyMutations, work: (piece: Chunk) => Promise<void>): Promise<void> {
     /** The start offsets of the slices in progress. */
     const open = new Set<number>();
     let at = 0;
     return runYielding(this.#state.context.timers, this.#batch.pieces, () => {
-      if (at >= this.#begun) return undefined;
+      if (at >= this.#startedMutations) return undefined;
       const start = at;
       open.add(start);
       const [oldest = start] = open;
       const [from] = many.keys(oldest, oldest + 1);
-      at = this.#endOfPiece(many, start, LOCAL_BATCH.keys);
-      return work({ start, end: Math.min(at, this.#begun), from }).then(() => void open.delete(start));
+      at = this.#endOfChunk(many, start, LOCAL_BATCH.keys);
+      return work({ start, end: Math.min(at, this.#startedMutations), from }).then(() => void open.delete(start));
     });
   }
 
@@ -340,7 +344,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   /** Rolls back and throws, unless the transaction turns out to be committed. */
   async giveUp(error: unknown): Promise<Committed> {
     if (this.#state.isOpen) {
-      const commitTs = await this.#closeOutcome(error);
+      const commitTs = await this.#resolveOutcome(error);
       if (commitTs !== undefined) {
         await this.#state.context.background.run(() => this.#commitAll(commitTs));
         return { commitTs };
@@ -361,7 +365,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
    * Writes a rollback record on the primary, or returns the commit_ts found there. Throws 'undetermined' if it can do
    * neither.
    */
-  async #closeOutcome(cause: unknown): Promise<Ts | undefined> {
+  async #resolveOutcome(cause: unknown): Promise<Ts | undefined> {
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
     for (;;) {
@@ -390,7 +394,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const rollBack = (piece: readonly Key[]): Promise<void> =>
       forEachRegion(this.#state.context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs }));
     const many = this.#state.many;
-    await this.#lastOfAll(
+    await this.#releaseBufferAfter(
       many === undefined
         ? inKeyBatches(this.#state.context, this.#prewritten, rollBack)
         : rollBack([this.#state.primary]).then(() => this.#removeLocks(many, backOff)),
@@ -401,7 +405,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   /** Removes the remaining locks. The primary is already rolled back, so unlocked keys need no rollback record. */
   #removeLocks(many: ManyMutations, backOff: BackOff): Promise<void> {
     const { startTs } = this.#state.committing;
-    return this.#forPieces(many, ({ start, end, from }) =>
+    return this.#forEachChunk(many, ({ start, end, from }) =>
       forEachRegion(this.#state.context, many.keys(start, end), backOff, (region, keys) =>
         region.resolveLock({ keys, startTs, commitTs: NO_TS, from }),
       ),

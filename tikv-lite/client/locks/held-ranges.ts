@@ -14,13 +14,13 @@ import { TransactionError } from '../storage.ts';
 const MAX_LOCKS = 32_768;
 const MAX_KEY_BYTES = 4 << 20;
 
-interface Held {
+interface HeldLock {
   readonly mode: RangeLockMode;
   readonly sinceTs: Ts;
 }
 
 export class HeldRanges {
-  readonly #ranges = new RangeMap<Held>((a, b) => a.mode === b.mode && a.sinceTs === b.sinceTs);
+  readonly #ranges = new RangeMap<HeldLock>((a, b) => a.mode === b.mode && a.sinceTs === b.sinceTs);
   /** All locks that were added count, also those that were merged, because the stores keep a list of them. */
   #added = 0;
   #keyBytes = 0;

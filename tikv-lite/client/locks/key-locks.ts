@@ -11,9 +11,9 @@ import { ageMsOf, type HeartBeatSender, type TransactionStart } from '../heart-b
 import type { Membuffer } from '../membuffer.ts';
 import { forEachRegion } from '../region-groups.ts';
 import { type LockAhead, type LockOptions, type LockResult, type Reader, TransactionError } from '../storage.ts';
-import { passReader, readersLockIn, SHARED_MIN_COMMIT_TS } from '../tikv-locks/lock-probe.ts';
+import { bypassSharedLock, SHARED_MIN_COMMIT_TS, sharedLockIn } from '../tikv-locks/lock-probe.ts';
 import { lockBatchAt } from './lock-batch.ts';
-import type { LockWaiter, Patience } from './lock-waiter.ts';
+import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
 import type { RangeLocks } from './range-locks.ts';
 import { releaseLocks } from './release-locks.ts';
 import { TentativeLocks } from './tentative-locks.ts';
@@ -23,7 +23,7 @@ const KEYS_PER_SLICE = 256;
 /** More keys than this are locked with one request even in a single process. */
 const FEW_KEYS = 32;
 /** The limits on the values that are remembered with their locks. When there are too many, all are forgotten. */
-const MAX_KNOWN_VALUES = 128;
+const MAX_CACHED_VALUES = 128;
 const MAX_KNOWN_VALUE_BYTES = 4096;
 
 const NO_VALUES: ReadonlyMap<Key, Uint8Array> = new Map();
@@ -46,10 +46,10 @@ export interface LockOwner {
   readerAt(ts: Ts): Reader;
 }
 
-interface Locking {
+interface LockOperation {
   readonly keys: readonly Key[];
   readonly options: LockOptions;
-  readonly patience: Patience;
+  readonly patience: WaitLimit;
   readonly locked: Key[];
   readonly values: Map<Key, Uint8Array>;
   /** Set for shared locks on TiKV. It collects the keys that other readers hold, with the for_update_ts of their locks. */
@@ -105,7 +105,7 @@ export class KeyLocks {
   }
 
   lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult> {
-    const locking: Locking = {
+    const locking: LockOperation = {
       keys,
       options,
       patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
@@ -116,18 +116,19 @@ export class KeyLocks {
     this.advanceTo(options.forUpdateTs);
     if (!this.#owner.isPessimistic) return this.#lockOptimistically(locking);
     const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : FEW_KEYS;
-    const done = keys.length > few && mayLockTogether(options) ? this.#lockInRuns(locking) : this.#lockFrom(locking, 0);
+    const done =
+      keys.length > few && mayLockTogether(options) ? this.#lockInBatches(locking) : this.#lockFrom(locking, 0);
     const { readers } = locking;
-    return readers === undefined ? done : chain(done, () => this.#joinReaders(locking, readers));
+    return readers === undefined ? done : chain(done, () => this.#joinSharedLocks(locking, readers));
   }
 
   /** Adds the keys that other readers hold to the result, and those that were not requested after the first of them. */
-  async #joinReaders(locking: Locking, readers: ReadonlyMap<Key, Ts>): Promise<LockResult> {
+  async #joinSharedLocks(locking: LockOperation, readers: ReadonlyMap<Key, Ts>): Promise<LockResult> {
     const { options, locked, values } = locking;
     if (readers.size === 0) return { locked, values };
     const { forUpdateTs: readTs, waitTimeoutMs, returnValues, onlyIfExists } = options;
     const own = new Set(locked);
-    const keys = locking.keys.filter((key) => (hasMetReader(locking) ? !own.has(key) : readers.has(key)));
+    const keys = locking.keys.filter((key) => (hasMetSharedLock(locking) ? !own.has(key) : readers.has(key)));
     const lockedTs = [...readers.values()].reduce((newest, ts) => (ts > newest ? ts : newest));
     await this.#owner.rangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
     if (returnValues === true)
@@ -139,18 +140,18 @@ export class KeyLocks {
    * Locks consecutive keys of a region with one request. A key that the batch cannot lock is requested individually, so
    * the outcome is the same as with single requests in the given order.
    */
-  async #lockInRuns(locking: Locking): Promise<LockResult> {
+  async #lockInBatches(locking: LockOperation): Promise<LockResult> {
     const { keys } = locking;
     const mayHold = new Set<Key>();
     const isSingle = (key: Key): boolean => this.#needsNoBatch(key, locking);
     try {
       let obstacle: Key | undefined;
-      for (let i = 0; i < keys.length && !hasMetReader(locking); ) {
+      for (let i = 0; i < keys.length && !hasMetSharedLock(locking); ) {
         const key = keys[i]!;
         const region = await this.#waiter.until(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
-          const met = await this.#lockRun(region, run, locking, mayHold);
+          const met = await this.#lockBatch(region, run, locking, mayHold);
           if (!this.#context.router.prefersBatches) await this.#owner.yieldPoint();
           if (met === undefined) i += run.length;
           else obstacle = met;
@@ -171,10 +172,10 @@ export class KeyLocks {
    * Locks all keys of the batch or none. On failure it returns the key to request individually. Keys that a request
    * without a response may have locked are added to `mayHold`.
    */
-  async #lockRun(
+  async #lockBatch(
     region: RegionService,
     keys: readonly Key[],
-    locking: Locking,
+    locking: LockOperation,
     mayHold: Set<Key>,
   ): Promise<Key | undefined> {
     try {
@@ -185,11 +186,11 @@ export class KeyLocks {
     }
   }
 
-  /** Like `#lockRun`, but throws the errors of the region and of the store. */
+  /** Like `#lockBatch`, but throws the errors of the region and of the store. */
   async #lockAllOrNone(
     region: RegionService,
     keys: readonly Key[],
-    locking: Locking,
+    locking: LockOperation,
     mayHold: Set<Key>,
   ): Promise<Key | undefined> {
     const { forUpdateTs, shouldNotExist = false } = locking.options;
@@ -216,7 +217,7 @@ export class KeyLocks {
     return undefined;
   }
 
-  #noteLock(key: Key, forUpdateTs: Ts, { readers }: Locking): void {
+  #noteLock(key: Key, forUpdateTs: Ts, { readers }: LockOperation): void {
     const locked = this.#locked ?? this.#firstLock(key);
     if (readers !== undefined && !locked.has(key)) {
       this.#shared ??= new Set();
@@ -232,8 +233,8 @@ export class KeyLocks {
     return this.#context.background.run(async () => await releaseLocks(this.#context, this.#startTs, keys));
   }
 
-  #lockFrom(locking: Locking, from: number): ValueOrPromise<LockResult> {
-    for (let i = from; i < locking.keys.length && !hasMetReader(locking); i++) {
+  #lockFrom(locking: LockOperation, from: number): ValueOrPromise<LockResult> {
+    for (let i = from; i < locking.keys.length && !hasMetSharedLock(locking); i++) {
       if (i === from + KEYS_PER_SLICE) return this.#lockLater(locking, i);
       const key = locking.keys[i]!;
       if (this.#isLockedAlready(key, locking)) continue;
@@ -243,7 +244,7 @@ export class KeyLocks {
     return { locked: locking.locked, values: locking.values };
   }
 
-  async #lockLater(locking: Locking, from: number): Promise<LockResult> {
+  async #lockLater(locking: LockOperation, from: number): Promise<LockResult> {
     await this.#owner.yieldPoint();
     return this.#lockFrom(locking, from);
   }
@@ -252,7 +253,7 @@ export class KeyLocks {
    * A key that is already locked needs no request unless its value is needed and unknown, because no other transaction
    * can have changed it.
    */
-  #isLockedAlready(key: Key, locking: Locking): boolean {
+  #isLockedAlready(key: Key, locking: LockOperation): boolean {
     const { options, locked } = locking;
     if (this.#locked === undefined) return false;
     if (this.#tentative !== undefined && this.#takeTentative(key, locking)) return true;
@@ -267,7 +268,7 @@ export class KeyLocks {
    * Adds the value of a locked key to the result. Returns false if the value is unknown or a local region has lost the
    * lock. If a remote region has lost it, the commit finds that out.
    */
-  #takeKnownValue(key: Key, { values }: Locking): boolean {
+  #takeKnownValue(key: Key, { values }: LockOperation): boolean {
     if (!this.#remembersValues) return false;
     const own = this.#buffer.get(key);
     const value = own === undefined ? this.#values?.get(key) : own.value;
@@ -287,16 +288,16 @@ export class KeyLocks {
   #rememberValue(key: Key, value: Uint8Array | undefined): void {
     if (!this.#remembersValues || (value?.length ?? 0) > MAX_KNOWN_VALUE_BYTES) return;
     this.#values ??= new Map();
-    if (this.#values.size === MAX_KNOWN_VALUES) this.#values.clear();
+    if (this.#values.size === MAX_CACHED_VALUES) this.#values.clear();
     this.#values.set(key, value ?? null);
   }
 
   /** Only a request with a newer for_update_ts rewrites a lock, and with it the mark that lets other readers pass. */
-  #isUpgrade(key: Key, { readers }: Locking): boolean {
+  #isUpgrade(key: Key, { readers }: LockOperation): boolean {
     return readers === undefined && this.#shared?.has(key) === true;
   }
 
-  #needsNoBatch(key: Key, locking?: Locking): boolean {
+  #needsNoBatch(key: Key, locking?: LockOperation): boolean {
     const isHeld = this.holdsLock(key) && (locking === undefined || !this.#isUpgrade(key, locking));
     return isHeld || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
   }
@@ -329,7 +330,7 @@ export class KeyLocks {
   }
 
   /** Serves a lock request from a tentative lock, as the store would. Returns false if there is none. */
-  #takeTentative(key: Key, { options, locked, values }: Locking): boolean {
+  #takeTentative(key: Key, { options, locked, values }: LockOperation): boolean {
     const lock = this.#tentative?.get(key);
     if (lock === undefined || lock.forUpdateTs > options.forUpdateTs) return false;
     const own = this.#buffer.get(key);
@@ -355,7 +356,7 @@ export class KeyLocks {
   }
 
   /** Locks one key or throws. Returns a promise if it has to wait. */
-  #lockKey(key: Key, locking: Locking): ValueOrPromise<void> {
+  #lockKey(key: Key, locking: LockOperation): ValueOrPromise<void> {
     let mayHold = false;
     let metRangeLock = false;
     // A store does not report a wait that has ended, so the first request does not wait if the caller needs to know.
@@ -369,7 +370,7 @@ export class KeyLocks {
       send: (region, waitMs, keepsPlace) => {
         const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace), probes ? 0 : waitMs);
         if (checksDuplicate) return chain(sent, (late) => this.#findSharedDuplicate(late));
-        return readers === undefined ? sent : chain(sent, (late) => passReader(late, readers));
+        return readers === undefined ? sent : chain(sent, (late) => bypassSharedLock(late, readers));
       },
       modeAt: keyMode,
       blocked: (kind) => {
@@ -398,7 +399,7 @@ export class KeyLocks {
 
   /** Turns the reply for an existing key that a reader holds into that for a duplicate. */
   async #findSharedDuplicate(reply: PessimisticLockReply): Promise<PessimisticLockReply> {
-    const lock = readersLockIn(reply);
+    const lock = sharedLockIn(reply);
     if (lock === undefined) return reply;
     const { key, forUpdateTs } = lock;
     const value = await this.#owner
@@ -407,7 +408,7 @@ export class KeyLocks {
     return value === undefined ? reply : { kind: 'failed', error: { kind: 'already-exist', key } };
   }
 
-  #locksTaken(key: Key, locking: Locking, reply: PessimisticLockReply): void {
+  #locksTaken(key: Key, locking: LockOperation, reply: PessimisticLockReply): void {
     if (reply.kind === 'failed') {
       if (reply.error.kind === 'write-conflict' && skipsChanged(locking.options)) return;
       throw keyFailure(reply.error);
@@ -449,7 +450,7 @@ export class KeyLocks {
    * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
    * when a leader dies), the response then reveals any version committed since.
    */
-  #lockRequest(key: Key, locking: Locking, keepsPlace: boolean) {
+  #lockRequest(key: Key, locking: LockOperation, keepsPlace: boolean) {
     const { options } = locking;
     const heldAt = this.#locked?.get(key);
     const isNewer = heldAt === undefined || (this.#isUpgrade(key, locking) && options.forUpdateTs > heldAt);
@@ -480,7 +481,7 @@ export class KeyLocks {
     return (this.#forUpdateTs + 1n) as Ts;
   }
 
-  #minCommitTsFor({ readers }: Locking): Ts {
+  #minCommitTsFor({ readers }: LockOperation): Ts {
     return readers === undefined ? this.#leastCommitTs() : SHARED_MIN_COMMIT_TS;
   }
 
@@ -512,7 +513,7 @@ export class KeyLocks {
    */
   async lockWrites(keys: readonly Key[]): Promise<void> {
     const options = { forUpdateTs: this.#forUpdateTs, waitTimeoutMs: 0 };
-    const locking: Locking = { keys, options, patience: this.#waiter.patience(0), locked: [], values: new Map() };
+    const locking: LockOperation = { keys, options, patience: this.#waiter.patience(0), locked: [], values: new Map() };
     const mayHold = new Set<Key>();
     const backOff = newBackOff(this.#context);
     const lock = (part: readonly Key[]): ValueOrPromise<void> =>
@@ -538,7 +539,7 @@ export class KeyLocks {
    * In optimistic mode no lock is taken. The keys take part in the commit, which fails with a conflict if they have
    * changed.
    */
-  #lockOptimistically(locking: Locking): ValueOrPromise<LockResult> {
+  #lockOptimistically(locking: LockOperation): ValueOrPromise<LockResult> {
     const { keys, options } = locking;
     // A commit of new keys does not look at what a key holds, so a lock record would replace an existing value.
     if (!this.#owner.writesNewKeys) {
@@ -576,7 +577,7 @@ function keyMode(): 'key' {
 }
 
 /** The other reader probably holds the remaining keys too, so they are not requested. SKIP LOCKED must try each. */
-function hasMetReader({ readers, options }: Locking): boolean {
+function hasMetSharedLock({ readers, options }: LockOperation): boolean {
   return readers !== undefined && readers.size > 0 && options.skipLocked !== true;
 }
 
@@ -598,7 +599,7 @@ function lostLock(key: Key, commitTs: Ts): TransactionError {
  * The lock is kept so that the retry cannot conflict again, and so that other waiters keep waiting instead of failing
  * one after another.
  */
-function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionError {
+function changedSince(key: Key, locking: LockOperation, commitTs: Ts): TransactionError {
   const { forUpdateTs } = locking.options;
   return new TransactionError(
     'write-conflict',

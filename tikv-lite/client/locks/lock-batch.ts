@@ -8,7 +8,7 @@ import type { Key, KeyRange } from '../../../base/index.ts';
 import { rangeContains } from '../../kv/key-tree.ts';
 
 /** The maximum number of keys in one request. */
-const MAX_RUN_KEYS = 256;
+const MAX_BATCH_KEYS = 256;
 
 /**
  * Returns the batch that begins at `keys[from]` in the region over `range`. It ends before any key for which `isSingle`
@@ -23,7 +23,7 @@ export function lockBatchAt(
   const run: Key[] = [];
   /** While the keys ascend, none can be a duplicate. */
   let seen: Set<Key> | undefined;
-  for (let i = from; i < keys.length && run.length < MAX_RUN_KEYS; i++) {
+  for (let i = from; i < keys.length && run.length < MAX_BATCH_KEYS; i++) {
     const key = keys[i]!;
     if (seen === undefined && i > from && key <= keys[i - 1]!) seen = new Set(run);
     if (isSingle(key) || seen?.has(key) === true || !rangeContains(range, key)) break;

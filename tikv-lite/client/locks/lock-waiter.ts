@@ -21,7 +21,7 @@ const WAIT_SLICE_MS = 200;
 const TIKV_WAIT_SLICE_MS = 1000;
 
 /** How long a call may wait for locks, over all its requests. */
-export interface Patience {
+export interface WaitLimit {
   /** On the monotonic clock. Undefined if the call does not wait. */
   readonly deadlineMs: number | undefined;
   /** If set, a key that another transaction holds is skipped instead of causing an error. It is a recent timestamp. */
@@ -31,7 +31,7 @@ export interface Patience {
 export interface LockRequest<Reply> {
   /** The request goes to the region of this key. */
   readonly key: Key;
-  readonly patience: Patience;
+  readonly patience: WaitLimit;
   /** `keepsPlace` promises another request if this one times out. */
   send(region: RegionService, waitMs: number, keepsPlace: boolean): ValueOrPromise<Reply | Failed>;
   /** Returns what the transaction wants of a key on which the request is blocked. */
@@ -50,7 +50,7 @@ export class LockWaiter {
   /** While it is set, no request waits at a store. It runs before the first wait, and must unset itself. */
   beforeWait: (() => ValueOrPromise<void>) | undefined;
   /** The last request has asked the store to keep the transaction's place. */
-  #keepsPlace = false;
+  #keepsQueuePosition = false;
   readonly #context: ClientContext;
   readonly #checkInterrupted: (() => void) | undefined;
 
@@ -59,7 +59,7 @@ export class LockWaiter {
     this.#checkInterrupted = checkInterrupted;
   }
 
-  patience(waitTimeoutMs: number, skipsAt?: Ts): Patience {
+  patience(waitTimeoutMs: number, skipsAt?: Ts): WaitLimit {
     const waits = waitTimeoutMs > 0 && skipsAt === undefined;
     return { deadlineMs: waits ? this.#context.clock.monotonicMs() + waitTimeoutMs : undefined, skipsAt };
   }
@@ -84,8 +84,8 @@ export class LockWaiter {
   }
 
   #send<Reply>(request: LockRequest<Reply>, region: RegionService, waitMs: number): ValueOrPromise<Reply | Failed> {
-    this.#keepsPlace = waitMs >= WAIT_SLICE_MS;
-    return request.send(region, waitMs, this.#keepsPlace);
+    this.#keepsQueuePosition = waitMs >= WAIT_SLICE_MS;
+    return request.send(region, waitMs, this.#keepsQueuePosition);
   }
 
   async #repeat<Reply extends { readonly kind: 'locked' }>(
@@ -116,7 +116,7 @@ export class LockWaiter {
         if (blocked === undefined) return reply;
         request.blocked?.(blocked.kind);
         const { key } = this.#noteWait(request, blocked);
-        isLeaving = this.#keepsPlace && this.#isInterrupted();
+        isLeaving = this.#keepsQueuePosition && this.#isInterrupted();
         if (isLeaving) continue;
         this.#checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isSurelyHeld(blocked, skipsAt))) return undefined;
@@ -138,7 +138,7 @@ export class LockWaiter {
         if (skipsAt !== undefined) return undefined;
         if (patience.deadlineMs === undefined)
           throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
-        if (this.#waitMs(patience) <= 0 && !this.#keepsPlace)
+        if (this.#waitMs(patience) <= 0 && !this.#keepsQueuePosition)
           throw new TransactionError('lock-wait-timeout', 'another transaction held the lock too long', key);
         if (this.beforeWait !== undefined) await this.beforeWait();
       }
@@ -170,12 +170,12 @@ export class LockWaiter {
     return this.#context.waits.until(work, this.#checkInterrupted);
   }
 
-  #waitMs({ deadlineMs }: Patience): number {
+  #waitMs({ deadlineMs }: WaitLimit): number {
     return deadlineMs === undefined ? 0 : deadlineMs - this.#context.clock.monotonicMs();
   }
 
   /** Splits an interruptible wait into short waits. */
-  #sliceMs(patience: Patience): number {
+  #sliceMs(patience: WaitLimit): number {
     if (this.beforeWait !== undefined) return 0;
     const leftMs = Math.max(0, this.#waitMs(patience));
     if (this.#checkInterrupted === undefined) return leftMs;

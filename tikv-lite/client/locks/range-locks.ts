@@ -29,17 +29,17 @@ import { inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
 import { type RangeLockOptions, TransactionError } from '../storage.ts';
 import { RangeWaits } from '../tikv-locks/range-waits.ts';
 import { HeldRanges } from './held-ranges.ts';
-import type { LockWaiter, Patience } from './lock-waiter.ts';
+import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
 import { type Validation, validateReads } from './range-validation.ts';
 
 /** A prewrite carries at most this many ranges to check. */
-const MAX_CARRIED_READS = 256;
+const MAX_READS_IN_PREWRITE = 256;
 /** The maximum number of write intents in one request. */
 const MAX_BATCH_INTENTS = 1024;
 /** With this many repeated reads, all ranges are validated before the commit, so that the list can be emptied. */
 const MAX_REPEATED_READS = 4096;
 /** How long a rollback waits for a region that has not answered a scan, so that a killed statement ends promptly. */
-const DOUBTFUL_RELEASE_MS = 250;
+const UNCERTAIN_RELEASE_MS = 250;
 const NONE: readonly never[] = [];
 
 export interface RangeLocksParts {
@@ -58,7 +58,7 @@ export class RangeLocks {
   readonly held = new HeldRanges();
   readonly #parts: RangeLocksParts;
   /** For each region that was asked, by its start key, a range that covers all requests. */
-  readonly #asked = new Map<Key, KeyRange>();
+  readonly #requestedRanges = new Map<Key, KeyRange>();
   /** Committing its writes releases all that it holds, because that is only intents for those writes. */
   #endsWithWrites = true;
   #hasEnded = false;
@@ -116,7 +116,7 @@ export class RangeLocks {
     return async (region, request) => {
       if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
       this.#endsWithWrites = false;
-      this.#noteAsked(region, { locks: [whole], intents: NONE, expires: true });
+      this.#recordRequested(region, { locks: [whole], intents: NONE, expires: true });
       this.#unansweredScans++;
       const reply = await region.scanRanges({ ...request, lock: { startTs: start.startTs, mode } });
       this.#unansweredScans--;
@@ -183,7 +183,7 @@ export class RangeLocks {
   #lockFrom(
     locks: readonly RangeLock[],
     options: RangeLockOptions,
-    patience: Patience,
+    patience: WaitLimit,
     sinceTs: Ts,
   ): ValueOrPromise<Ts | undefined> {
     const { readTs, isInstant = false } = options;
@@ -209,7 +209,7 @@ export class RangeLocks {
   }
 
   /** Registers write intents for keys in ascending order. */
-  announce(keys: readonly Key[], patience: Patience): ValueOrPromise<void> {
+  announce(keys: readonly Key[], patience: WaitLimit): ValueOrPromise<void> {
     const [first] = keys;
     if (first === undefined) return undefined;
     let count = 0;
@@ -222,13 +222,13 @@ export class RangeLocks {
 
   /** Writes were undone, so the commit may not reach every region that has an intent. */
   writesUndone(): void {
-    if (this.#asked.size > 0) this.#endsWithWrites = false;
+    if (this.#requestedRanges.size > 0) this.#endsWithWrites = false;
   }
 
   /** Sends what `partIn` selects for the region of `key` until it is granted. Returns `mayHaveChanged`. */
   #request(
     key: Key,
-    patience: Patience,
+    patience: WaitLimit,
     partIn: (region: KeyRange) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
   ): ValueOrPromise<boolean> {
     const { context, start, waiter } = this.#parts;
@@ -240,7 +240,7 @@ export class RangeLocks {
       send: (region, waitMs, keepsPlace) => {
         attempts++;
         sent = { startTs: start.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region.range) };
-        if (!sent.isInstant) this.#noteAsked(region, sent);
+        if (!sent.isInstant) this.#recordRequested(region, sent);
         return region.lockRanges(sent, waitMs);
       },
       modeAt: (at) => sent?.locks.find(({ range }) => rangeContains(range, at))?.mode ?? 'insert',
@@ -256,14 +256,14 @@ export class RangeLocks {
     });
   }
 
-  #noteAsked(
+  #recordRequested(
     region: RegionService,
     { locks, intents, expires }: Pick<RangeLockRequest, 'locks' | 'intents' | 'expires'>,
   ): void {
     const start = locks[0]?.range.start ?? intents[0]!;
     const end = locks.length > 0 ? locks.at(-1)!.range.end : nextKey(intents.at(-1)!);
-    const known = this.#asked.get(region.range.start) ?? { start, end };
-    this.#asked.set(region.range.start, {
+    const known = this.#requestedRanges.get(region.range.start) ?? { start, end };
+    this.#requestedRanges.set(region.range.start, {
       start: known.start < start ? known.start : start,
       end: endOf(known) > endOf({ start, end }) ? known.end : end,
     });
@@ -274,7 +274,7 @@ export class RangeLocks {
   keepAlive(): Promise<void> {
     const { startTs } = this.#parts.start;
     const request = { startTs, locks: NONE, intents: NONE, readTs: NO_TS, isInstant: false, expires: true };
-    return this.#inAskedRegions((region) => region.lockRanges(request, 0));
+    return this.#inRequestedRegions((region) => region.lockRanges(request, 0));
   }
 
   // The commit.
@@ -303,7 +303,7 @@ export class RangeLocks {
   /** Returns the ranges for the prewrites in `regions` to check, or undefined unless each of them can check them all. */
   readsFor(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
     const { context, areLocked, combinesRequests } = this.#parts;
-    if (!areLocked || this.held.size > MAX_CARRIED_READS) return undefined;
+    if (!areLocked || this.held.size > MAX_READS_IN_PREWRITE) return undefined;
     const reads = this.held.reads();
     const [first] = regions as [RegionService];
     if (regions.length === 1 && reads.every(({ range }) => isWithin(range, first.range))) return reads;
@@ -313,7 +313,7 @@ export class RangeLocks {
     for (const { range } of reads) {
       for (let { start } = range; start < endOf(range); ) {
         const region = context.router.locate(start);
-        if (isPromise(region) || !isBeside(region) || ++parts > MAX_CARRIED_READS) return undefined;
+        if (isPromise(region) || !isBeside(region) || ++parts > MAX_READS_IN_PREWRITE) return undefined;
         start = endOf(region.range);
       }
     }
@@ -331,48 +331,49 @@ export class RangeLocks {
 
   /** A commit has released the locks in its region. */
   committedIn(region: KeyRange): void {
-    for (const [start, range] of this.#asked) if (isWithin(range, region)) this.#asked.delete(start);
+    for (const [start, range] of this.#requestedRanges)
+      if (isWithin(range, region)) this.#requestedRanges.delete(start);
   }
 
   /** Releases what the commit has not. `commitTs` is NO_TS if nothing was written. A failure leaves locks that expire. */
   release(commitTs: Ts): ValueOrPromise<unknown> {
     this.#hasEnded = true;
-    if (this.#asked.size === 0 || (commitTs !== NO_TS && this.#endsWithWrites)) return undefined;
+    if (this.#requestedRanges.size === 0 || (commitTs !== NO_TS && this.#endsWithWrites)) return undefined;
     const { context, start } = this.#parts;
     const expires = context.router.isRemote;
     const release = (region: RegionService, range: KeyRange): ValueOrPromise<void> =>
       region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
-    if (!expires && this.#releaseHere(release)) return undefined;
+    if (!expires && this.#releaseLocally(release)) return undefined;
     const commits = this.#commits;
     if (commits === undefined) {
-      const released = this.#inAskedRegions(release).catch(reportIfBug);
+      const released = this.#inRequestedRegions(release).catch(reportIfBug);
       if (this.#unansweredScans === 0) return released;
       return chain(
         context.background.run(() => released),
-        () => within(context.timers, DOUBTFUL_RELEASE_MS, released),
+        () => within(context.timers, UNCERTAIN_RELEASE_MS, released),
       );
     }
     const isLeft = (range: KeyRange): boolean => commits.regions.some((region) => isWithin(range, region));
     // After a split, the commits may miss a part of their region.
-    const missed = commits.finished.then(() => this.#inAskedRegions(release, isLeft));
-    return Promise.all([this.#inAskedRegions(release, (range) => !isLeft(range)), missed]).catch(reportIfBug);
+    const missed = commits.finished.then(() => this.#inRequestedRegions(release, isLeft));
+    return Promise.all([this.#inRequestedRegions(release, (range) => !isLeft(range)), missed]).catch(reportIfBug);
   }
 
   /** Returns whether all locks could be released without waiting. */
-  #releaseHere(release: (region: RegionService, range: KeyRange) => ValueOrPromise<void>): boolean {
-    for (const range of this.#asked.values()) {
+  #releaseLocally(release: (region: RegionService, range: KeyRange) => ValueOrPromise<void>): boolean {
+    for (const range of this.#requestedRanges.values()) {
       const region = this.#parts.context.router.locate(range.start);
       if (isPromise(region) || !isWithin(range, region.range) || isPromise(release(region, range))) return false;
     }
     return true;
   }
 
-  async #inAskedRegions(
+  async #inRequestedRegions(
     step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>,
     includes: (range: KeyRange) => boolean = () => true,
   ): Promise<void> {
     const { context } = this.#parts;
-    await inParallel([...this.#asked.values()].filter(includes), PARALLEL_REGIONS, (range) =>
+    await inParallel([...this.#requestedRanges.values()].filter(includes), PARALLEL_REGIONS, (range) =>
       forEachRangeBatch(context, [{ range }], newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region, [part]) =>
         step(region, part!.range),
       ).catch(reportIfBug),

@@ -22,11 +22,11 @@ const RELEASED_PER_SLICE = 2048;
 
 /** A failure is harmless, because the locks expire. */
 export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
-  if (context.router.isRemote) return releaseSlowly(context, startTs, keys);
+  if (context.router.isRemote) return releaseWithRetries(context, startTs, keys);
   if (keys.length > FEW_KEYS) return releaseInSlices(context, startTs, keys);
   let pending: Promise<unknown>[] | undefined;
   for (const key of keys) {
-    const released = releaseHere(context, startTs, key);
+    const released = releaseLocally(context, startTs, key);
     if (!isPromise(released)) continue;
     pending ??= [];
     pending.push(released);
@@ -36,13 +36,13 @@ export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly
 
 async function releaseInSlices(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
   for (let at = 0; at < keys.length; at += RELEASED_PER_SLICE) {
-    await releaseSlowly(context, startTs, keys.slice(at, at + RELEASED_PER_SLICE));
+    await releaseWithRetries(context, startTs, keys.slice(at, at + RELEASED_PER_SLICE));
     await yieldNow(context.timers);
   }
 }
 
-function releaseHere(context: ClientContext, startTs: Ts, key: Key): ValueOrPromise<void> {
-  const again = (): Promise<void> => releaseSlowly(context, startTs, [key]);
+function releaseLocally(context: ClientContext, startTs: Ts, key: Key): ValueOrPromise<void> {
+  const again = (): Promise<void> => releaseWithRetries(context, startTs, [key]);
   try {
     const released = chain(context.router.locate(key), (region) => dropLocks(region, startTs, [key]));
     return isPromise(released) ? released.catch(again) : undefined;
@@ -56,7 +56,7 @@ function dropLocks(region: RegionService, startTs: Ts, keys: readonly Key[]): Va
   return region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS });
 }
 
-async function releaseSlowly(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
+async function releaseWithRetries(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
   const backOff = newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS);
   try {
     await forEachRegion(context, keys, backOff, (region, group) => dropLocks(region, startTs, group));

@@ -33,7 +33,7 @@ import { RangeLocks } from './range-locks.ts';
 import { validateLocks } from './range-validation.ts';
 
 /** The limit on announced writes, which only a transaction that keeps undoing its writes can reach. */
-const MAX_ANNOUNCED = 65_536;
+const MAX_WRITE_INTENTS = 65_536;
 
 const DEFAULT_LOCK_WAIT_MS = 50_000;
 
@@ -60,8 +60,8 @@ export class TransactionLocks implements TransactionRanges {
   keyLocks: KeyLocks | undefined;
   rangeLocks: RangeLocks | undefined;
   /** The keys that were first written since the last `announceWrites`. */
-  #unannounced: Key[] = [];
-  #announced = 0;
+  #unsentIntents: Key[] = [];
+  #sentIntents = 0;
   sharesKeys = false;
 
   constructor(context: ClientContext, owner: LockingTransaction, buffer: Membuffer, options: TransactionOptions) {
@@ -142,22 +142,22 @@ export class TransactionLocks implements TransactionRanges {
   }
 
   noteFirstWrite(key: Key): void {
-    if (this.#buffer.size > FEW_COMMITTED_KEYS || this.#announced >= MAX_ANNOUNCED) return;
-    this.#unannounced.push(key);
-    this.#announced++;
+    if (this.#buffer.size > FEW_COMMITTED_KEYS || this.#sentIntents >= MAX_WRITE_INTENTS) return;
+    this.#unsentIntents.push(key);
+    this.#sentIntents++;
   }
 
   announceWrites(): ValueOrPromise<void> {
     // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
     const locksWrites = this.#context.isTikv && !this.sharesKeys;
-    if (this.#unannounced.length === 0 || !(this.areLocked || locksWrites)) return undefined;
-    const keys = this.#unannounced.filter(
+    if (this.#unsentIntents.length === 0 || !(this.areLocked || locksWrites)) return undefined;
+    const keys = this.#unsentIntents.filter(
       (key) =>
         (isIndexKey(key) || isRecordKey(key)) &&
         this.keyLocks?.holdsLock(key) !== true &&
         this.#buffer.get(key) !== undefined,
     );
-    this.#unannounced = [];
+    this.#unsentIntents = [];
     if (keys.length === 0) return undefined;
     return locksWrites ? this.openKeyLocks().lockWrites(keys) : this.announce(keys.sort());
   }

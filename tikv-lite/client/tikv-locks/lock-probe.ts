@@ -27,19 +27,19 @@ export function probeRequest(key: Key, startTs: Ts, readTs: Ts): PessimisticLock
 export const SHARED_MIN_COMMIT_TS = NO_TS;
 
 /** Returns whether the holder has only read the key, so that other readers need not wait. */
-export function isReadersLock({ kind, minCommitTs }: LockInfo): boolean {
+export function isSharedLock({ kind, minCommitTs }: LockInfo): boolean {
   return kind === 'lock' || (kind === 'pessimistic' && minCommitTs === SHARED_MIN_COMMIT_TS);
 }
 
 /** Returns the lock that has blocked a request, if it is a reader's. */
-export function readersLockIn(reply: PessimisticLockReply): LockInfo | undefined {
+export function sharedLockIn(reply: PessimisticLockReply): LockInfo | undefined {
   if (reply.kind !== 'failed' || reply.error.kind !== 'key-is-locked') return undefined;
-  return isReadersLock(reply.error.lock) ? reply.error.lock : undefined;
+  return isSharedLock(reply.error.lock) ? reply.error.lock : undefined;
 }
 
 /** Turns the reply for a key that another reader holds into that for a key which was not locked, and notes the key. */
-export function passReader(reply: PessimisticLockReply, readers: Map<Key, Ts>): PessimisticLockReply {
-  const lock = readersLockIn(reply);
+export function bypassSharedLock(reply: PessimisticLockReply, readers: Map<Key, Ts>): PessimisticLockReply {
+  const lock = sharedLockIn(reply);
   if (lock === undefined) return reply;
   const { key, forUpdateTs } = lock;
   readers.set(key, forUpdateTs);

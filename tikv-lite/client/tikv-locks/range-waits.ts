@@ -12,9 +12,9 @@ import type { RangeLock } from '../../mvcc/range-lock.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { isRetryable, keyFailure, regionFailure, waitAfter } from '../failures.ts';
-import type { LockWaiter, Patience } from '../locks/lock-waiter.ts';
+import type { LockWaiter, WaitLimit } from '../locks/lock-waiter.ts';
 import { isOrderRecord } from '../order-records.ts';
-import { isReadersLock, probeRequest } from './lock-probe.ts';
+import { isSharedLock, probeRequest } from './lock-probe.ts';
 
 const PAGE_LOCKS = 256;
 /** The search ends after this many full pages. */
@@ -51,7 +51,7 @@ export class RangeWaits {
   }
 
   /** Returns whether there was a writer. The ranges are disjoint and in key order. Throws like `LockWaiter.request`. */
-  async waitForWriters(wanted: readonly RangeLock[], readTs: Ts, patience: Patience): Promise<boolean> {
+  async waitForWriters(wanted: readonly RangeLock[], readTs: Ts, patience: WaitLimit): Promise<boolean> {
     const writers = await this.#waiter.until(this.#findWriters(wanted, readTs));
     for (const writer of writers) await this.#waitFor(writer, readTs, patience);
     return writers.length > 0;
@@ -86,7 +86,7 @@ export class RangeWaits {
   }
 
   #isWriter(lock: LockInfo): boolean {
-    return lock.startTs !== this.#startTs && !isReadersLock(lock) && !isOrderRecord(lock.key);
+    return lock.startTs !== this.#startTs && !isSharedLock(lock) && !isOrderRecord(lock.key);
   }
 
   /** Returns undefined if the store keeps refusing the request as busy. */
@@ -111,7 +111,7 @@ export class RangeWaits {
   }
 
   /** Waits for this holder only. A probe never gets the lock, so it could wait forever for a key that is in demand. */
-  async #waitFor({ lock, mode }: Writer, readTs: Ts, patience: Patience): Promise<void> {
+  async #waitFor({ lock, mode }: Writer, readTs: Ts, patience: WaitLimit): Promise<void> {
     const { key } = lock;
     await this.#waiter.request({
       key,

@@ -22,6 +22,7 @@ import type { TikvDag } from '../request.ts';
 import { aggregateCall, WireError } from '../wire/expression.ts';
 import { MAX_DECIMAL_DIGITS } from './constants.ts';
 import {
+  balancedCallTree,
   call,
   columnAt,
   constant,
@@ -29,7 +30,6 @@ import {
   type Execution,
   ExpressionTranslator,
   failIf,
-  paired,
   translatedToProto,
 } from './expression.ts';
 import { type ScanColumn, type TikvScan, translateScan } from './scan.ts';
@@ -85,7 +85,7 @@ interface Output {
 }
 
 /** The executor that ends a DAG, and what it returns. */
-interface Ending {
+interface FinalExecutor {
   readonly executor?: tipb.Executor;
   readonly outputs: readonly Output[];
   /** The most rows that it returns in total. */
@@ -115,11 +115,11 @@ class DagTranslator {
 
   translate(): TikvDag {
     const conditions: Expression[] = [];
-    let ending: Ending | undefined;
+    let ending: FinalExecutor | undefined;
     for (const step of this.#dag.executors) {
       if (ending !== undefined) unsupported(`a ${step.kind} after the last executor`);
       if (step.kind === 'projection') this.#project(step.expressions);
-      else if (step.kind !== 'selection') ending = this.#ending(step);
+      else if (step.kind !== 'selection') ending = this.#finalExecutor(step);
       else {
         for (const condition of step.conditions) {
           const translated = this.#expressions.condition(condition);
@@ -167,7 +167,7 @@ class DagTranslator {
     return columns.map(({ position, type }) => ({ position, type, source: columnAt(position, tikvTypeOf(type)) }));
   }
 
-  #ending(step: Exclude<DagExecutor, { kind: 'selection' | 'projection' }>): Ending {
+  #finalExecutor(step: Exclude<DagExecutor, { kind: 'selection' | 'projection' }>): FinalExecutor {
     if (step.kind === 'aggregation') return this.#aggregation(step);
     if (step.kind === 'top-n') return this.#topN(step);
     const rows = this.#countOf(step);
@@ -182,7 +182,7 @@ class DagTranslator {
   }
 
   /** TiKV's sort is not stable, so the key breaks ties. */
-  #topN(step: DagTopN): Ending {
+  #topN(step: DagTopN): FinalExecutor {
     const by = (key: Expression, desc: boolean): tipb.ByItem => ({ expr: translatedToProto(key), desc });
     const orderBy = step.items.map(({ expression, descending }) =>
       by(this.#expressions.sortKey(this.#expressions.value(expression), expression.type, 'order'), descending),
@@ -207,7 +207,7 @@ class DagTranslator {
    * TiKV outputs the aggregates before the group columns, and its groups in no order. Each group therefore gets the key
    * of its first row as further aggregates, by which the gateway sorts.
    */
-  #aggregation({ groupBy, aggregates }: DagAggregation): Ending {
+  #aggregation({ groupBy, aggregates }: DagAggregation): FinalExecutor {
     if (groupBy.length + aggregates.length === 0) unsupported('an empty aggregation');
     const key = groupBy.length === 0 ? [] : this.#scan.key;
     const firsts = key.map(({ position, type }) => {
@@ -255,10 +255,10 @@ class DagTranslator {
 type Paging = Pick<TikvDag, 'maxPageRows' | 'concurrency'> & { readonly guard: Expression | undefined };
 
 /** Chooses the page size, the prefetching and the guard that keep the responses of one stream within their limit. */
-function pagingOf({ outputs, rows, isBlocking, mixesRows }: Ending): Paging {
+function pagingOf({ outputs, rows, isBlocking, mixesRows }: FinalExecutor): Paging {
   const strings = outputs.filter(({ type }) => tikvTypeOf(type).class === 'bytes');
   const fixedBytes = outputs.length * VALUE_BYTES;
-  const declaredBytes = strings.reduce((sum, { type }) => sum + mostBytesOf(type), fixedBytes);
+  const declaredBytes = strings.reduce((sum, { type }) => sum + maxBytesOf(type), fixedBytes);
   const fitting = Math.floor(TIKV_RESPONSE_BYTES / declaredBytes) - TIKV_BATCH_ROWS;
   const leastRows = Math.min(TIKV_FIRST_PAGE_ROWS, Math.floor(TIKV_RESPONSE_BYTES / fixedBytes) - TIKV_BATCH_ROWS);
   const maxPageRows = Math.min(MAX_PAGE_ROWS, Math.max(fitting, leastRows, MIN_PAGE_ROWS));
@@ -276,11 +276,11 @@ function pagingOf({ outputs, rows, isBlocking, mixesRows }: Ending): Paging {
   const zero = constant(0, SIGNED);
   const lengths = strings.map(({ source }) => call('ifnull', [call('length', [source], SIGNED), zero], SIGNED));
   const limit = mixesRows === true ? Math.floor(stringBytes / strings.length) : stringBytes;
-  return { ...paging, guard: failIf(call('>', [paired('+', lengths), constant(limit, SIGNED)], SIGNED)) };
+  return { ...paging, guard: failIf(call('>', [balancedCallTree('+', lengths), constant(limit, SIGNED)], SIGNED)) };
 }
 
 /** Strings are stored in UTF-8, whatever their character set. */
-function mostBytesOf({ class: typeClass, length }: FieldType): number {
+function maxBytesOf({ class: typeClass, length }: FieldType): number {
   if (length < 0) return TIKV_RESPONSE_BYTES;
   return typeClass === 'string' ? length * 4 : length;
 }

@@ -31,12 +31,12 @@ import type { ScanColumn } from './scan.ts';
 import {
   BINARY,
   type CollationUse,
-  misweighedUnder,
   SIGNED,
   tikvCollationOf,
   tikvTypeOf,
   UNSIGNED,
   unsupported,
+  wrongWeightPrefixes,
 } from './types.ts';
 
 /** The signatures that Shoal's own stores lack or number differently. */
@@ -118,7 +118,7 @@ export class ExpressionTranslator {
   /** Returns the collation for comparing the operands, and guards against the strings that TiKV would get wrong. */
   #collate(operands: readonly Expression[], type: FieldType, use: CollationUse): Collation {
     const collation = tikvCollationOf(type, use);
-    const misweighed = misweighedUnder(collation);
+    const misweighed = wrongWeightPrefixes(collation);
     if (misweighed.length === 0) return collation;
     for (const leaf of operands.flatMap(stringSources)) {
       if (leaf.kind === 'constant' && misweighed.some((bytes) => (leaf.value as Buffer | null)?.includes(bytes)))
@@ -126,7 +126,7 @@ export class ExpressionTranslator {
       if (leaf.kind !== 'column' || this.#guarded.has(leaf.index)) continue;
       this.#guarded.add(leaf.index);
       const found = misweighed.map((bytes) => call('binary instr', [leaf, constant(bytes, BINARY)], SIGNED));
-      this.#guards.push(failIf(paired('or', found)));
+      this.#guards.push(failIf(balancedCallTree('or', found)));
     }
     return collation;
   }
@@ -149,7 +149,7 @@ export class ExpressionTranslator {
     switch (name) {
       case 'and':
       case 'or':
-        return paired(name, integers());
+        return balancedCallTree(name, integers());
       case 'xor':
       case 'not':
       case 'is true':
@@ -173,7 +173,7 @@ export class ExpressionTranslator {
       case 'case':
       case 'ifnull':
       case 'coalesce':
-        return this.#choice(node, depth);
+        return this.#conditional(node, depth);
       case 'cast':
       case 'to decimal':
         return implicitCast(this.value(first, depth), first.type, node.type);
@@ -198,7 +198,7 @@ export class ExpressionTranslator {
     if (args.some((arg) => arg.type.class !== type.class)) unsupported('a comparison of different types');
     if (name === 'like' && args.length > 2) unsupported('LIKE with an escape character');
     const hasTimestamp = args.some((arg) => arg.type.name === 'timestamp' || localTimeOperand(arg) !== undefined);
-    const operands = hasTimestamp ? this.#instants(args, depth) : args.map((arg) => this.value(arg, depth));
+    const operands = hasTimestamp ? this.#timestampOperands(args, depth) : args.map((arg) => this.value(arg, depth));
     const collation = this.#collate(operands, type, EQUALITIES.has(name) ? 'equality' : 'order');
     if (name === 'in' && type.class === 'int' && hasAmbiguousBits(operands)) unsupported('IN over both integer ranges');
     // TiKV takes the collation from the type of the result, and LIKE takes the character set from its operands.
@@ -212,7 +212,7 @@ export class ExpressionTranslator {
   }
 
   /** Translates the operands of a comparison with a TIMESTAMP to UTC. See `timestamp-comparison.ts` in the engine. */
-  #instants(args: readonly Expression[], depth: number): Expression[] {
+  #timestampOperands(args: readonly Expression[], depth: number): Expression[] {
     if (args.every(({ type }) => type.name === 'timestamp')) return args.map((arg) => this.value(arg, depth));
     if (args.filter((arg) => !isFixed(arg)).length !== 1) unsupported('a comparison of local times');
     return args.map((arg) => {
@@ -266,7 +266,7 @@ export class ExpressionTranslator {
     return constant(decimal.round(type.scale), tikvTypeOf(type));
   }
 
-  #choice({ name, args, type }: CallExpression, depth: number): Expression {
+  #conditional({ name, args, type }: CallExpression, depth: number): Expression {
     const isCondition = (i: number): boolean =>
       name === 'if' ? i === 0 : name === 'case' && i % 2 === 0 && i + 1 < args.length;
     const translated = args.map((arg, i) => {
@@ -392,10 +392,14 @@ export function call(name: string, args: readonly Expression[], type: FieldType)
 }
 
 /** Combines operands with a binary operator into a balanced tree, because TiKV limits the depth of a message. */
-export function paired(name: string, operands: readonly Expression[]): Expression {
+export function balancedCallTree(name: string, operands: readonly Expression[]): Expression {
   if (operands.length === 1) return operands[0] as Expression;
   const half = operands.length >> 1;
-  return call(name, [paired(name, operands.slice(0, half)), paired(name, operands.slice(half))], SIGNED);
+  return call(
+    name,
+    [balancedCallTree(name, operands.slice(0, half)), balancedCallTree(name, operands.slice(half))],
+    SIGNED,
+  );
 }
 
 /** Returns a condition that keeps every row, but fails the request with an overflow if `test` is true for one. */
@@ -403,10 +407,10 @@ export function failIf(test: Expression): Expression {
   return call('+', [call('is true', [test], SIGNED), constant(MAX_INT64, SIGNED)], SIGNED);
 }
 
-const AS_NUMBERED = { column: (index: number) => index, parameter: () => null };
+const IDENTITY_SCOPE = { column: (index: number) => index, parameter: () => null };
 
 export function translatedToProto(expression: Expression): tipb.Expr {
-  if (expression.kind !== 'call') return expressionToProto(expression, AS_NUMBERED);
+  if (expression.kind !== 'call') return expressionToProto(expression, IDENTITY_SCOPE);
   const { name, args, type } = expression;
   return {
     tp: tipb.ExprType.ScalarFunc,

@@ -82,9 +82,9 @@ export function tikvCollationOf(type: FieldType, use: CollationUse): Collation {
  * end of its weight table, and makes it panic. The compatibility ideographs from U+2F800, and the tags and variation
  * selectors from U+E0000, are missing from that table and get other weights than in MySQL.
  */
-const MISWEIGHED: readonly Buffer[] = ['f0acbaa1', 'f0af', 'f3a0'].map((hex) => Buffer.from(hex, 'hex'));
+const WRONG_WEIGHT_PREFIXES: readonly Buffer[] = ['f0acbaa1', 'f0af', 'f3a0'].map((hex) => Buffer.from(hex, 'hex'));
 
 /** Returns the byte sequences that a string must not contain if TiKV is to compare it under the collation. */
-export function misweighedUnder(collation: Collation): readonly Buffer[] {
-  return collation.name === 'utf8mb4_0900_ai_ci' ? MISWEIGHED : [];
+export function wrongWeightPrefixes(collation: Collation): readonly Buffer[] {
+  return collation.name === 'utf8mb4_0900_ai_ci' ? WRONG_WEIGHT_PREFIXES : [];
 }

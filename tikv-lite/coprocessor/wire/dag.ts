@@ -142,13 +142,13 @@ export function dagFromProto(message: tipb.DAGRequest): Pick<CoprocessorRequest,
   const scan = scanFromProto(first);
   const executors: DagExecutor[] = [];
   for (const executor of others) executors.push(executorFromProto(executor, outputTypes({ scan, executors })));
-  const output = chosen(message.outputOffsets, outputTypes({ scan, executors }));
+  const output = outputProjection(message.outputOffsets, outputTypes({ scan, executors }));
   const dag = { scan, executors: output === undefined ? executors : [...executors, output] };
   return { dag, settings: settingsFromProto(message) };
 }
 
 /** A projection to the wanted columns, where they are not all of them in order. */
-function chosen(offsets: readonly number[], types: readonly FieldType[]): DagProjection | undefined {
+function outputProjection(offsets: readonly number[], types: readonly FieldType[]): DagProjection | undefined {
   if (offsets.length === types.length && offsets.every((offset, i) => offset === i)) return undefined;
   const expressions = offsets.map((index): Expression => {
     const type = types[index];

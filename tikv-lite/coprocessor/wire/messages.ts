@@ -25,7 +25,7 @@ import {
 } from '../../../engine/index.ts';
 import { readTsOf } from '../../mvcc/read.ts';
 import { outputTypes } from '../compile-dag.ts';
-import { KEPT_DAGS } from '../limits.ts';
+import { MAX_CACHED_DAGS } from '../limits.ts';
 import type { CoprocessorReply, CoprocessorRequest, DagSettings } from '../request.ts';
 import { dagFromProto, dagToProto } from './dag.ts';
 import { readDatum, writeDatum } from './datum.ts';
@@ -68,12 +68,12 @@ export function requestFromProto(
 
 type DecodedDag = Pick<CoprocessorRequest, 'dag' | 'settings'>;
 /** An LRU cache of decoded DAGs, keyed by their bytes. */
-const kept = new LruCache<string, DecodedDag>(KEPT_DAGS);
+const dagCache = new LruCache<string, DecodedDag>(MAX_CACHED_DAGS);
 
 function decoded(data: Uint8Array): DecodedDag {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.length).toString('latin1');
-  const known = kept.get(bytes) ?? dagFromProto(tipb.DAGRequest.decode(data));
-  kept.set(bytes, known);
+  const known = dagCache.get(bytes) ?? dagFromProto(tipb.DAGRequest.decode(data));
+  dagCache.set(bytes, known);
   return known;
 }
 

@@ -25,7 +25,7 @@ export class Slab implements Entries {
   filled = 0;
   /** The memory of a large block is not reused, so readers may keep views of its value. */
   readonly #isPooled: boolean;
-  #holders = 1;
+  #refCount = 1;
 
   constructor(id: number, neededBytes: number) {
     this.id = id;
@@ -38,16 +38,16 @@ export class Slab implements Entries {
 
   /** True while a reader holds it. */
   get isShared(): boolean {
-    return this.#holders > 1;
+    return this.#refCount > 1;
   }
 
   /** Keeps the bytes valid after an eviction, until `release`. Without a release, the garbage collector frees them. */
   hold(): void {
-    this.#holders++;
+    this.#refCount++;
   }
 
   release(): void {
-    if (--this.#holders === 0 && this.#isPooled) giveBackMemory(this.bytes.buffer as ArrayBuffer);
+    if (--this.#refCount === 0 && this.#isPooled) giveBackMemory(this.bytes.buffer as ArrayBuffer);
   }
 }
 

@@ -7,12 +7,12 @@
  */
 
 import { copyBytes, readUvarint, uvarintLength, viewOf } from '../../../base/index.ts';
-import { compareWith, type KeyPlace, LARGE_VALUE_BYTES, PLACES } from '../../kv/entries.ts';
+import { compareWith, ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import { entriesEnd, KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
 import type { Slab } from './block-cache.ts';
 
 const PUT = 1;
-const ENTRY_BYTES = 4 * PLACES;
+const ENTRY_BYTES = 4 * ENTRY_OFFSETS;
 /** Short runs are copied in steps of this size, so up to one step after them is read and written too. */
 const STEP_BYTES = 8;
 const SHORT_RUN_BYTES = 256;
@@ -48,7 +48,7 @@ export class BlockDecoder {
   }
 
   /** Leaves out the entries before `start`, and those from `end` on. If both are one object, one entry remains. */
-  narrow(start: KeyPlace | undefined, end: KeyPlace | undefined): void {
+  narrow(start: KeySlice | undefined, end: KeySlice | undefined): void {
     if (end !== undefined && end !== start) this.#to = this.#find(end);
     if (start === undefined) return;
     this.#from = this.#find(start);
@@ -91,25 +91,26 @@ export class BlockDecoder {
       this.#at += rest;
       const keyLength = shared + own - KEY_SUFFIX_BYTES;
       const isOlder = keyLength === previousLength && shared >= keyLength;
-      const isSame = isOlder || (shared === 0 && keyLength === previousLength && startAlike(slab, entry - 1, filled));
+      const isSame =
+        isOlder || (shared === 0 && keyLength === previousLength && startsWithEntryKey(slab, entry - 1, filled));
       previousStart = filled;
       previousLength = keyLength;
       if (isSame) continue;
-      const at = PLACES * entry++;
+      const at = ENTRY_OFFSETS * entry++;
       places[at] = filled;
       places[at + 1] = filled + keyLength;
       places[at + 2] = view.getUint8(filled + keyLength) === PUT ? filled + shared + own : -1;
       filled += shared + rest;
       places[at + 3] = filled;
     }
-    places[PLACES * header] = header + 1;
-    places[PLACES * header + 1] = entry;
+    places[ENTRY_OFFSETS * header] = header + 1;
+    places[ENTRY_OFFSETS * header + 1] = entry;
     slab.filled = filled;
     return header;
   }
 
   /** Returns the offset of the first entry whose key is at least `key`, and moves past that entry. */
-  #find(key: KeyPlace): number {
+  #find(key: KeySlice): number {
     this.#at = this.#restartBefore(key);
     this.#knownLength = 0;
     while (this.#at < this.#restartsAt) {
@@ -127,7 +128,7 @@ export class BlockDecoder {
   }
 
   /** Returns the offset of the last restart point with a smaller key, because one with the same key may be an old version. */
-  #restartBefore(key: KeyPlace): number {
+  #restartBefore(key: KeySlice): number {
     let found = this.#start;
     for (let low = 1, high = this.#restarts; low < high; ) {
       const middle = (low + high) >>> 1;
@@ -175,9 +176,9 @@ function copyRun(source: DataView, from: number, target: DataView, to: number, l
 }
 
 /** Returns whether the bytes at `start` begin with the entry's key. A restart point shares no prefix even if they do. */
-function startAlike({ bytes, places }: Slab, entry: number, start: number): boolean {
-  const keyStart = places[PLACES * entry]!;
-  for (let i = places[PLACES * entry + 1]! - keyStart - 1; i >= 0; i--)
+function startsWithEntryKey({ bytes, places }: Slab, entry: number, start: number): boolean {
+  const keyStart = places[ENTRY_OFFSETS * entry]!;
+  for (let i = places[ENTRY_OFFSETS * entry + 1]! - keyStart - 1; i >= 0; i--)
     if (bytes[keyStart + i] !== bytes[start + i]) return false;
   return true;
 }

@@ -1,8 +1,8 @@
 /** The inputs of a scan. Each cursor goes through the entries of a memtable or of a level, in the order of the scan. */
 
 import type { Key, KeyRange } from '../../../base/index.ts';
-import { type Entries, type KeyPlace, NO_VIEW, PLACES } from '../../kv/entries.ts';
-import { placeOf, sharedLength } from './key-place.ts';
+import { ENTRY_OFFSETS, type Entries, type KeySlice, NO_VIEW } from '../../kv/entries.ts';
+import { keySliceOf, sharedLength } from './key-place.ts';
 
 /** Receives the pairs of a scan. */
 export interface PairSink {
@@ -17,8 +17,8 @@ const LARGE_SCAN_PAIRS = 512;
 export class ScanRequest {
   readonly start: Key;
   readonly end: Key | undefined;
-  readonly startPlace: KeyPlace;
-  readonly endPlace: KeyPlace | undefined;
+  readonly startPlace: KeySlice;
+  readonly endPlace: KeySlice | undefined;
   /** All keys of the range share this many bytes. */
   readonly shared: number;
   readonly limit: number;
@@ -29,8 +29,8 @@ export class ScanRequest {
   constructor({ start, end }: KeyRange, limit: number, reverse: boolean) {
     this.start = start;
     this.end = end;
-    this.startPlace = placeOf(start);
-    this.endPlace = end === undefined ? undefined : placeOf(end);
+    this.startPlace = keySliceOf(start);
+    this.endPlace = end === undefined ? undefined : keySliceOf(end);
     this.shared = end === undefined ? 0 : sharedLength(start, end);
     this.limit = limit;
     this.step = reverse ? -1 : 1;
@@ -38,7 +38,7 @@ export class ScanRequest {
   }
 }
 
-export abstract class Cursor implements KeyPlace {
+export abstract class Cursor implements KeySlice {
   /** Where two cursors have the same key, the one with the lower age has the newer entry. */
   readonly age: number;
   protected readonly request: ScanRequest;
@@ -65,7 +65,7 @@ export abstract class Cursor implements KeyPlace {
    * Adds the current entry to the sink, and possibly further ones that come before `other`, but at most `pairs`. Returns
    * their size, including deletions.
    */
-  abstract take(sink: PairSink, other: KeyPlace | undefined, pairs: number): number;
+  abstract take(sink: PairSink, other: KeySlice | undefined, pairs: number): number;
 
   close(): void {
     this.state = 'end';
@@ -73,9 +73,9 @@ export abstract class Cursor implements KeyPlace {
 
   protected standAt({ view, places }: Entries, entry: number): void {
     this.view = view;
-    this.keyStart = places[PLACES * entry]!;
-    this.keyEnd = places[PLACES * entry + 1]!;
-    this.entryBytes = places[PLACES * entry + 3]! - this.keyStart;
+    this.keyStart = places[ENTRY_OFFSETS * entry]!;
+    this.keyEnd = places[ENTRY_OFFSETS * entry + 1]!;
+    this.entryBytes = places[ENTRY_OFFSETS * entry + 3]! - this.keyStart;
     this.state = 'entry';
   }
 }

@@ -1,7 +1,7 @@
 /** Converts keys to bytes, so that they can be compared with stored ones. */
 
 import { type Key, viewOf, writeBinary } from '../../../base/index.ts';
-import type { KeyPlace } from '../../kv/entries.ts';
+import type { KeySlice } from '../../kv/entries.ts';
 
 const scratchBytes = new Uint8Array(1024);
 const scratch = { view: viewOf(scratchBytes), keyStart: 0, keyEnd: 0 };
@@ -10,7 +10,7 @@ const scratch = { view: viewOf(scratchBytes), keyStart: 0, keyEnd: 0 };
 const SHARED_BYTES = 8 << 10;
 let shared = { bytes: scratchBytes, view: scratch.view, filled: scratchBytes.length };
 
-export function placeOf(key: Key): KeyPlace {
+export function keySliceOf(key: Key): KeySlice {
   if (shared.filled + key.length >= shared.bytes.length) {
     const bytes = new Uint8Array(SHARED_BYTES + key.length);
     shared = { bytes, view: viewOf(bytes), filled: 0 };
@@ -21,8 +21,8 @@ export function placeOf(key: Key): KeyPlace {
 }
 
 /** The result is valid until the next call. */
-export function scratchPlaceOf(key: Key): KeyPlace {
-  if (key.length > scratchBytes.length) return placeOf(key);
+export function scratchSliceOf(key: Key): KeySlice {
+  if (key.length > scratchBytes.length) return keySliceOf(key);
   scratch.keyEnd = writeBinary(scratchBytes, 0, key);
   return scratch;
 }

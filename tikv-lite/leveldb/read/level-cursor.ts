@@ -3,7 +3,7 @@
  * more than it needs, and a long one makes few system calls. Blocks are decoded only when the scan reaches them.
  */
 
-import { findEntry, findNext, type KeyPlace, PLACES } from '../../kv/entries.ts';
+import { ENTRY_OFFSETS, findEntry, findNext, type KeySlice } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { Slab } from './block-cache.ts';
 import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
@@ -64,13 +64,13 @@ export class LevelCursor extends Cursor {
     this.#goTo(this.#entry + this.request.step);
   }
 
-  take(sink: PairSink, other: KeyPlace | undefined, pairs: number): number {
+  take(sink: PairSink, other: KeySlice | undefined, pairs: number): number {
     const slab = this.#slab!;
     const { step, shared } = this.request;
     const from = this.#entry;
     let to = step > 0 ? Math.min(this.#endEntry, from + pairs) : from + 1;
     if (other !== undefined) to = findNext(slab, other, from, to, shared);
-    const takenBytes = slab.places[PLACES * to - 1]! - slab.places[PLACES * from]!;
+    const takenBytes = slab.places[ENTRY_OFFSETS * to - 1]! - slab.places[ENTRY_OFFSETS * from]!;
     sink.addEntries(slab, from, to);
     this.#goTo(step > 0 ? to : from - 1);
     return takenBytes;

@@ -46,7 +46,7 @@ export class LiveTables {
   #metadataBytes = 0;
   #work: Promise<unknown> = Promise.resolve();
   #poll: TimerHandle | undefined;
-  #quietPolls = 0;
+  #idlePolls = 0;
   #isClosed = false;
 
   constructor(options: LiveTablesOptions) {
@@ -67,13 +67,13 @@ export class LiveTables {
 
   /** Moves to the tables that LevelDB has now. After DiskError or DamagedTableError, the current version stays valid. */
   refresh(): Promise<void> {
-    return this.#inTurn(() => this.#update());
+    return this.#runSerially(() => this.#update());
   }
 
   /** Starts polling, or polls often again, because LevelDB may be about to compact. */
   watch(): void {
     this.#poll?.cancel();
-    this.#quietPolls = 0;
+    this.#idlePolls = 0;
     this.#pollLater();
   }
 
@@ -81,14 +81,14 @@ export class LiveTables {
   close(): Promise<void> {
     this.#poll?.cancel();
     this.#isClosed = true;
-    return this.#inTurn(async () => {
+    return this.#runSerially(async () => {
       this.#versions.clear();
       this.cache.clear();
       await this.#closeUnused();
     });
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #runSerially(work: () => Promise<void>): Promise<void> {
     const done = this.#work.then(work);
     this.#work = done.then(undefined, () => undefined);
     return done;
@@ -96,7 +96,7 @@ export class LiveTables {
 
   #pollLater(): void {
     if (this.#isClosed) return;
-    const poll = this.#options.timers.after(this.#quietPolls++ < BUSY_POLLS ? BUSY_POLL_MS : IDLE_POLL_MS, () => {
+    const poll = this.#options.timers.after(this.#idlePolls++ < BUSY_POLLS ? BUSY_POLL_MS : IDLE_POLL_MS, () => {
       void this.refresh()
         .catch(this.#options.onFailure)
         .then(() => this.#poll === poll && this.#pollLater());
@@ -108,7 +108,7 @@ export class LiveTables {
     if (this.#isClosed) return;
     let manifest = await this.#manifest.read();
     if (manifest === this.#installed) return;
-    this.#quietPolls = 0;
+    this.#idlePolls = 0;
     // A compaction may delete a table between the reading of the MANIFEST and the opening of the table.
     for (let missing = await this.#openAll(manifest); missing !== undefined; missing = await this.#openAll(manifest)) {
       const newer = await this.#manifest.read();
@@ -161,7 +161,7 @@ export class LiveTables {
   #newVersion(levels: Version['levels']): Version {
     const version = new Version(levels, (unused) => {
       this.#versions.delete(unused);
-      this.#inTurn(() => this.#closeUnused()).catch(reportIfBug);
+      this.#runSerially(() => this.#closeUnused()).catch(reportIfBug);
     });
     this.#versions.add(version);
     return version;

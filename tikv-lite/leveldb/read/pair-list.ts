@@ -1,7 +1,7 @@
 /** Copies entries out of memtables and cached blocks, for callers that want an object per pair. */
 
 import { type Key, type KvPair, partOf, readBinary } from '../../../base/index.ts';
-import { type Entries, LARGE_VALUE_BYTES, PLACES } from '../../kv/entries.ts';
+import { ENTRY_OFFSETS, type Entries, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import { RecordAllocator } from '../../kv/record-allocator.ts';
 import type { PairSink } from './cursor.ts';
 
@@ -9,9 +9,9 @@ const values = new RecordAllocator(8 << 10);
 
 /** Returns undefined for a deletion. The caller may keep the result. */
 export function valueAt({ bytes, places }: Entries, entry: number): Uint8Array | undefined {
-  const start = places[PLACES * entry + 2]!;
+  const start = places[ENTRY_OFFSETS * entry + 2]!;
   if (start < 0) return undefined;
-  const stored = partOf(bytes, start, places[PLACES * entry + 3]!);
+  const stored = partOf(bytes, start, places[ENTRY_OFFSETS * entry + 3]!);
   if (stored.length >= LARGE_VALUE_BYTES) return stored;
   const copy = values.take(stored.length);
   copy.set(stored);
@@ -30,7 +30,10 @@ export class PairList implements PairSink {
     for (let entry = from; entry < to; entry++) {
       const value = valueAt(entries, entry);
       if (value === undefined) continue;
-      this.pairs.push({ key: readBinary(bytes, places[PLACES * entry]!, places[PLACES * entry + 1]!) as Key, value });
+      this.pairs.push({
+        key: readBinary(bytes, places[ENTRY_OFFSETS * entry]!, places[ENTRY_OFFSETS * entry + 1]!) as Key,
+        value,
+      });
     }
   }
 }

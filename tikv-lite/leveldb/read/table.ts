@@ -5,7 +5,7 @@
 
 import { bufferOver, type DiskFile, type Key, viewOf } from '../../../base/index.ts';
 import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
-import { type KeyPlace, LARGE_VALUE_BYTES, PLACES } from '../../kv/entries.ts';
+import { ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { ManifestTable } from '../recovery/manifest.ts';
 import { BloomFilter } from '../sstable/bloom-filter.ts';
@@ -51,7 +51,7 @@ function decompressionBuffer(length: number): Uint8Array {
 
 /** The bytes per block that say where it is cached. */
 const LOCATION_BYTES = 10;
-const HEADER_BYTES = 4 * PLACES;
+const HEADER_BYTES = 4 * ENTRY_OFFSETS;
 /** The header of a block that is cached undecoded holds this value and the block's end. */
 const UNDECODED = -1;
 
@@ -60,8 +60,8 @@ function appendUndecoded(slab: Slab, contents: Uint8Array): number {
   const header = Math.ceil(slab.filled / HEADER_BYTES);
   slab.bytes.set(contents, HEADER_BYTES * (header + 1));
   slab.filled = HEADER_BYTES * (header + 1) + contents.length;
-  slab.places[PLACES * header] = UNDECODED;
-  slab.places[PLACES * header + 1] = slab.filled;
+  slab.places[ENTRY_OFFSETS * header] = UNDECODED;
+  slab.places[ENTRY_OFFSETS * header + 1] = slab.filled;
   return header;
 }
 
@@ -129,7 +129,7 @@ export class Table {
   }
 
   /** Returns the block in which a key belongs, or the first or last block if it is outside of the table. */
-  blockOf(key: Key, place: KeyPlace, likely?: number): number {
+  blockOf(key: Key, place: KeySlice, likely?: number): number {
     if (key <= this.smallestKey) return 0;
     return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(place, likely);
   }
@@ -146,13 +146,13 @@ export class Table {
   /**
    * Returns entries of a cached block, which include those from `start` up to `end`. A point read passes its key as both.
    */
-  entries(block: number, cached: Slab, start: KeyPlace | undefined, end: KeyPlace | undefined): BlockEntries {
+  entries(block: number, cached: Slab, start: KeySlice | undefined, end: KeySlice | undefined): BlockEntries {
     let slab = cached;
     let header = this.#headers[block]!;
-    if (slab.places[PLACES * header] === UNDECODED) {
+    if (slab.places[ENTRY_OFFSETS * header] === UNDECODED) {
       try {
         const { bytes, view, places } = cached;
-        const decoder = new BlockDecoder(bytes, view, HEADER_BYTES * (header + 1), places[PLACES * header + 1]!);
+        const decoder = new BlockDecoder(bytes, view, HEADER_BYTES * (header + 1), places[ENTRY_OFFSETS * header + 1]!);
         decoder.narrow(start, end);
         slab = this.#context.cache.transientSlab(decoder.measure());
         header = this.#decode(decoder, block, slab);
@@ -160,7 +160,7 @@ export class Table {
         throw new DamagedTableError(problemOf(error), this.name);
       }
     }
-    return { slab, first: slab.places[PLACES * header]!, end: slab.places[PLACES * header + 1]! };
+    return { slab, first: slab.places[ENTRY_OFFSETS * header]!, end: slab.places[ENTRY_OFFSETS * header + 1]! };
   }
 
   /** Reads blocks on the event loop. */
@@ -225,10 +225,14 @@ export class Table {
   #decode(decoder: BlockDecoder, block: number, slab: Slab): number {
     const header = decoder.decodeInto(slab);
     const { view, places } = slab;
-    if (block === 0 || places[PLACES * header + 1] === header + 1) return header;
-    const firstKey = { view, keyStart: places[PLACES * (header + 1)]!, keyEnd: places[PLACES * (header + 1) + 1]! };
+    if (block === 0 || places[ENTRY_OFFSETS * header + 1] === header + 1) return header;
+    const firstKey = {
+      view,
+      keyStart: places[ENTRY_OFFSETS * (header + 1)]!,
+      keyEnd: places[ENTRY_OFFSETS * (header + 1) + 1]!,
+    };
     // The previous block ends with a newer version of the first key.
-    if (this.index.compareSeparator(block - 1, firstKey) === 0) places[PLACES * header]!++;
+    if (this.index.compareSeparator(block - 1, firstKey) === 0) places[ENTRY_OFFSETS * header]!++;
     return header;
   }
 

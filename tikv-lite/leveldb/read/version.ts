@@ -1,7 +1,7 @@
 /** The SSTables of one moment, by level. Their files stay open for as long as a reader holds a version that has them. */
 
 import { type Key, type KeyRange, partitionPoint } from '../../../base/index.ts';
-import { scratchPlaceOf } from './key-place.ts';
+import { scratchSliceOf } from './key-place.ts';
 import type { Table } from './table.ts';
 
 /** Tables in key order that do not overlap. Each table of LevelDB's level 0 is a level of its own here. */
@@ -11,7 +11,7 @@ export class Version {
   /** The level with the newest writes first. */
   readonly levels: readonly Level[];
   readonly #onUnused: (version: Version) => void;
-  #holders = 1;
+  #refCount = 1;
 
   constructor(levels: readonly Level[], onUnused: (version: Version) => void) {
     this.levels = levels;
@@ -19,11 +19,11 @@ export class Version {
   }
 
   hold(): void {
-    this.#holders++;
+    this.#refCount++;
   }
 
   release(): void {
-    if (--this.#holders === 0) this.#onUnused(this);
+    if (--this.#refCount === 0) this.#onUnused(this);
   }
 
   /** Returns the share of the files that the range takes. */
@@ -62,5 +62,5 @@ export function tablesIn(level: Level, { start, end }: KeyRange): TableSpan | un
 function shareBefore(table: Table, key: Key): number {
   if (key > table.largestKey) return 1;
   const { index } = table;
-  return index.offsetOf(table.blockOf(key, scratchPlaceOf(key))) / index.offsetOf(index.blocks);
+  return index.offsetOf(table.blockOf(key, scratchSliceOf(key))) / index.offsetOf(index.blocks);
 }

@@ -14,14 +14,14 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../../base/index.ts';
-import { compareEntry, findEntry, type KeyPlace } from '../../kv/entries.ts';
+import { compareEntry, findEntry, type KeySlice } from '../../kv/entries.ts';
 import { type PackedPage, PackedPairs } from '../../kv/packed-pairs.ts';
 import { type Memtable, NO_ENTRY } from '../memtable.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import { bloomHash } from '../sstable/bloom-filter.ts';
 import type { Slab } from './block-cache.ts';
 import { type Cursor, type PairSink, ScanRequest } from './cursor.ts';
-import { scratchPlaceOf } from './key-place.ts';
+import { scratchSliceOf } from './key-place.ts';
 import { LevelCursor } from './level-cursor.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
 import { Merge, type RunResult } from './merge.ts';
@@ -105,7 +105,7 @@ export class View {
   }
 
   #lookUp(key: Key): Lookup {
-    const place = scratchPlaceOf(key);
+    const place = scratchSliceOf(key);
     for (let age = 0; age < this.memtables.length; age++) {
       const memtable = this.memtables[age]!;
       const entry = memtable.find(key, place, this.#visibleIn(age));
@@ -114,7 +114,7 @@ export class View {
     return this.#lookUpFrom(0, key, place);
   }
 
-  #lookUpFrom(firstLevel: number, key: Key, place: KeyPlace): Lookup {
+  #lookUpFrom(firstLevel: number, key: Key, place: KeySlice): Lookup {
     const { levels } = this.version;
     const hash = bloomHash(place);
     for (let level = firstLevel; level < levels.length; level++) {
@@ -135,7 +135,7 @@ export class View {
   #resume(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): Lookup {
     const slab = table.cached(block) ?? table.load(stored, block, false);
     releaseBlocks(stored);
-    const place = scratchPlaceOf(key);
+    const place = scratchSliceOf(key);
     const value = valueIn(slab, table, block, place);
     return value === null ? this.#lookUpFrom(level + 1, key, place) : value;
   }
@@ -183,7 +183,7 @@ export class View {
 }
 
 /** Returns undefined for a deletion, and null if the block does not have the key. */
-function valueIn(cached: Slab, table: Table, block: number, key: KeyPlace): Uint8Array | undefined | null {
+function valueIn(cached: Slab, table: Table, block: number, key: KeySlice): Uint8Array | undefined | null {
   const { slab, first, end } = table.entries(block, cached, key, key);
   const entry = findEntry(slab, key, first, end);
   return entry < end && compareEntry(slab, entry, key, 0) === 0 ? valueAt(slab, entry) : null;

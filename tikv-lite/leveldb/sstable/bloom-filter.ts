@@ -1,13 +1,13 @@
 /** The filter block of an SSTable, which has one Bloom filter for each stretch of the file. */
 
 import { viewOf } from '../../../base/index.ts';
-import type { KeyPlace } from '../../kv/entries.ts';
+import type { KeySlice } from '../../kv/entries.ts';
 
 const SEED = 0xbc9f1d34;
 const FACTOR = 0xc6a4a793;
 
 /** Returns the hash that LevelDB's Bloom filters use. */
-export function bloomHash({ view, keyStart, keyEnd }: KeyPlace): number {
+export function bloomHash({ view, keyStart, keyEnd }: KeySlice): number {
   let hash = SEED ^ Math.imul(keyEnd - keyStart, FACTOR);
   let at = keyStart;
   for (; at + 4 <= keyEnd; at += 4) {
@@ -25,19 +25,19 @@ export class BloomFilter {
   /** Where the list of the filters' offsets begins and ends. */
   readonly #listStart: number;
   readonly #listEnd: number;
-  readonly #stretchBytes: number;
+  readonly #bytesPerFilter: number;
 
   constructor(contents: Uint8Array) {
     this.#view = viewOf(contents);
     this.#listEnd = contents.length - 5;
     this.#listStart = this.#view.getUint32(this.#listEnd, true);
-    this.#stretchBytes = 1 << this.#view.getUint8(this.#listEnd + 4);
+    this.#bytesPerFilter = 1 << this.#view.getUint8(this.#listEnd + 4);
   }
 
   /** Returns false if the block at this file offset certainly does not hold the key with this hash. */
   mayHold(blockOffset: number, hash: number): boolean {
     const view = this.#view;
-    const at = this.#listStart + 4 * Math.floor(blockOffset / this.#stretchBytes);
+    const at = this.#listStart + 4 * Math.floor(blockOffset / this.#bytesPerFilter);
     if (at >= this.#listEnd) return true;
     const start = view.getUint32(at, true);
     const probesAt = view.getUint32(at + 4, true) - 1;

@@ -1,7 +1,7 @@
 /** The index block of an SSTable, which maps keys to data blocks. */
 
 import { viewOf } from '../../../base/index.ts';
-import { compareWith, type KeyPlace } from '../../kv/entries.ts';
+import { compareWith, type KeySlice } from '../../kv/entries.ts';
 import { type Block, Cursor, entriesEnd, KEY_SUFFIX_BYTES, TRAILER_BYTES } from './sstable.ts';
 
 export class TableIndex {
@@ -57,7 +57,7 @@ export class TableIndex {
    * Returns the block in which a key belongs. The key must lie between the table's smallest and largest key. If it is
    * known not to be before the block `likely`, that one is tried first.
    */
-  blockOf(key: KeyPlace, likely?: number): number {
+  blockOf(key: KeySlice, likely?: number): number {
     let low = likely ?? 0;
     let high = this.blocks - 1;
     if (likely !== undefined && low < high && this.compareSeparator(low, key) >= 0) return low;
@@ -70,7 +70,7 @@ export class TableIndex {
   }
 
   /** Compares the separator after `block` with a key of the table. */
-  compareSeparator(block: number, key: KeyPlace): number {
+  compareSeparator(block: number, key: KeySlice): number {
     const [offsets, prefixLength] = [this.#separatorOffsets, this.#prefixLength];
     return compareWith(this.#separators, offsets[block]! - prefixLength, offsets[block + 1]!, key, prefixLength);
   }

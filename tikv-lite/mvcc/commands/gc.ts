@@ -22,8 +22,8 @@ type RecordsOf = (key: Key) => readonly KvPair[];
 /** Cleans distinct keys, ascending and close to each other. */
 export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts): Changes {
   const changes = new Changes();
-  const history = together(reader, keys, (key) => historyRange(key, safePoint));
-  const statuses = together(reader, keys, (key) => statusRange(key, MAX_TS));
+  const history = readRecordsInBatch(reader, keys, (key) => historyRange(key, safePoint));
+  const statuses = readRecordsInBatch(reader, keys, (key) => statusRange(key, MAX_TS));
   reader.each(keys, (key) => collect(changes, reader, key, safePoint, history(key), statuses(key)));
   return changes;
 }
@@ -32,7 +32,7 @@ export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts):
  * Reads one page for all keys, which must be requested in order. A key beyond that page needs its own read, which
  * suspends and reruns the command if it goes to disk.
  */
-function together(reader: MvccReader, keys: readonly Key[], rangeOf: (key: Key) => KeyRange): RecordsOf {
+function readRecordsInBatch(reader: MvccReader, keys: readonly Key[], rangeOf: (key: Key) => KeyRange): RecordsOf {
   const whole = { start: rangeOf(keys[0]!).start, end: rangeOf(keys[keys.length - 1]!).end };
   const page = reader.page(whole, NEIGHBOURS_PAGE);
   let at = 0;

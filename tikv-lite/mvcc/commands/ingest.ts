@@ -39,7 +39,7 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
     const newest = isEmpty ? undefined : reader.newest(key);
     if (newest !== undefined && isVersion(newest)) {
       // A version up to `asOf` is older than the pair, yet the pair cannot be written above it.
-      if ((areDistinct || commitTsOf(newest) <= asOf) && !holds(newest, value)) left.push(key);
+      if ((areDistinct || commitTsOf(newest) <= asOf) && !hasValue(newest, value)) left.push(key);
     } else if (areDistinct && reader.lock(key) !== undefined) left.push(key);
     else changes.putVersion(key, newest, { kind: 'put', startTs: NO_TS, commitTs: NO_TS, value });
   }
@@ -47,7 +47,7 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
 }
 
 /** Returns undefined if any key exists within their range. */
-export function ingestEven(reader: MvccReader, pairs: FixedWidthPairs): Changes | undefined {
+export function ingestFixedWidth(reader: MvccReader, pairs: FixedWidthPairs): Changes | undefined {
   if (!isEmptyBetween(reader, pairs.first, pairs.last)) return undefined;
   const changes = new Changes();
   changes.putOldEntries(pairs);
@@ -59,6 +59,6 @@ function isEmptyBetween(reader: MvccReader, first: Key, last: Key): boolean {
   return reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
 }
 
-function holds(newest: Uint8Array, value: Uint8Array): boolean {
+function hasValue(newest: Uint8Array, value: Uint8Array): boolean {
   return isPut(newest) && valueBytesOf(newest).equals(value);
 }

@@ -48,7 +48,7 @@ export function pessimisticLockAll(
   const needsNoLook = areUntouched && !mustBeFree;
   for (const key of keys) {
     const isNew = reader.lock(key) === undefined;
-    if (isNew && shared !== undefined && (needsNoLook || isAsRead(reader.newest(key), high, low, mustBeFree))) {
+    if (isNew && shared !== undefined && (needsNoLook || isUnchangedSince(reader.newest(key), high, low, mustBeFree))) {
       changes.putLock(key, shared);
       continue;
     }
@@ -67,7 +67,7 @@ export function pessimisticLockAll(
 }
 
 /** Returns whether the key is unchanged since the timestamp and needs no further checks. */
-function isAsRead(newest: Uint8Array | undefined, high: number, low: number, mustBeFree: boolean): boolean {
+function isUnchangedSince(newest: Uint8Array | undefined, high: number, low: number, mustBeFree: boolean): boolean {
   if (newest === undefined) return true;
   if (newestStatusOf(newest) !== undefined || isCommittedAfter(newest, high, low)) return false;
   return !mustBeFree || !isPut(newest);

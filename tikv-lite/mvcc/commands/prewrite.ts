@@ -85,15 +85,15 @@ type Checked =
 type Writable = Extract<Checked, { kind: 'write' }>;
 
 const NO_CHANGES = new Changes();
-const NOTHING_THERE: Checked = { kind: 'write', own: undefined, newest: undefined };
+const ABSENT_KEY: Checked = { kind: 'write', own: undefined, newest: undefined };
 /** Above this many mutations, one probe of their whole range pays off. */
 const MANY_MUTATIONS = 12;
 /** At least this many new keys, or locks of a large transaction, are written as sorted batches. */
-const RUN_MUTATIONS = 128;
+const MIN_SORTED_MUTATIONS = 128;
 /** The minimum average number of similar locks per group in a sorted batch. */
-const ALIKE_LOCKS = 8;
+const MIN_LOCK_GROUP = 8;
 /** The length of the prefix that the row keys of one table share. */
-const KIND_LENGTH = 11;
+const KEY_PREFIX_LENGTH = 11;
 
 export function prewrite(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest): PrewriteResult {
   return new Prewrite(reader, maxTs, request).run();
@@ -123,14 +123,14 @@ class Prewrite {
   }
 
   keysLookedAt(): readonly Key[] {
-    this.#lookForNothing();
+    this.#detectNewKeys();
     const { mutations, areKeysNew } = this.#request;
     return areKeysNew === true ? [] : mutations.slice(0, this.#firstNew).map(({ key }) => key);
   }
 
   run(): PrewriteResult {
     const { mutations, areKeysNew } = this.#request;
-    this.#lookForNothing();
+    this.#detectNewKeys();
     const checked: Checked[] = [];
     const locked: KeyError[] = [];
     let assertionFailure: KeyError | undefined;
@@ -150,20 +150,20 @@ class Prewrite {
     }
     if (locked.length > 0) return { kind: 'failed', errors: locked };
     if (assertionFailure !== undefined) return { kind: 'failed', errors: [assertionFailure] };
-    if (this.#request.tryOnePc) return this.#commitAtOnce(checked) ?? this.#asTwoPhase();
-    return this.#writeLockRun(checked) ?? this.#writeLocks(checked) ?? this.#asTwoPhase();
+    if (this.#request.tryOnePc) return this.#commitOnePhase(checked) ?? this.#asTwoPhase();
+    return this.#writeLockBatch(checked) ?? this.#writeLocks(checked) ?? this.#asTwoPhase();
   }
 
   /**
    * New rows are usually adjacent and come last among the mutations, so one range probe can prove them all absent.
    * Every key with a version or a status has a `d` record.
    */
-  #lookForNothing(): void {
+  #detectNewKeys(): void {
     const { mutations, areKeysNew } = this.#request;
     if (mutations.length <= MANY_MUTATIONS || this.#request.readsEveryKey === true) return;
     const { key: last, action } = mutations.at(-1)!;
     if (this.#isPessimistic && action !== 'constraint-check') return;
-    const kind = last.length > KIND_LENGTH ? last.slice(0, KIND_LENGTH) : '';
+    const kind = last.length > KEY_PREFIX_LENGTH ? last.slice(0, KEY_PREFIX_LENGTH) : '';
     let first = mutations.length - 1;
     while (first > 0 && mutations[first - 1]!.key < mutations[first]!.key && mutations[first - 1]!.key >= kind) first--;
     const range = { start: dataKey(mutations[first]!.key), end: `${dataKey(last)}\0` as Key };
@@ -183,7 +183,7 @@ class Prewrite {
       return failed({ kind: 'invalid-request', message: 'a pessimistic transaction cannot check for absence' });
     const lock = this.#reader.lock(key);
     const action = this.#isPessimistic ? (mutation.action ?? 'skip-check') : 'skip-check';
-    if (lock !== undefined && lock.startTs !== request.startTs) return this.#metLock(key, lock, action);
+    if (lock !== undefined && lock.startTs !== request.startTs) return this.#onExistingLock(key, lock, action);
     if (lock !== undefined && lock.kind === 'pessimistic') {
       if (!this.#isPessimistic) return failed({ kind: 'lock-type-not-match', key, lock: lockInfo(key, lock) });
       const expected = mutation.expectedForUpdateTs;
@@ -191,7 +191,7 @@ class Prewrite {
         return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'for-update-ts-changed' });
       return this.#checkAssertion(mutation, lock, 'unread');
     }
-    if (lock !== undefined) return this.#metOwnPrewrite(mutation, lock);
+    if (lock !== undefined) return this.#onOwnPrewrite(mutation, lock);
     if (action === 'pessimistic-check') return this.#amend(mutation);
     return this.#checkConstraints(mutation, action, undefined, isNew);
   }
@@ -200,7 +200,7 @@ class Prewrite {
    * Handles another transaction's lock. A pessimistic transaction gets it with a TTL of 0, so that it resolves the lock instead of
    * waiting: a wait during prewrite would be invisible to the deadlock detector.
    */
-  #metLock(key: Key, lock: Lock, action: PessimisticAction): Checked {
+  #onExistingLock(key: Key, lock: Lock, action: PessimisticAction): Checked {
     if (action === 'pessimistic-check')
       return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
     const info = lockInfo(key, lock);
@@ -212,7 +212,7 @@ class Prewrite {
    * A pipelined transaction flushes a key as often as it changes it. The constraints hold each time; an
    * assertion is about what was there before the transaction, so only the first one counts.
    */
-  #metOwnPrewrite(mutation: Mutation, lock: Lock): Checked {
+  #onOwnPrewrite(mutation: Mutation, lock: Lock): Checked {
     const generation = this.#request.generation ?? 0;
     if (generation > 0 && lock.generation >= generation) return { kind: 'done', minCommitTs: NO_TS };
     if (lock.generation > 0 && lock.kind === 'put' && mustNotExist(mutation))
@@ -309,7 +309,7 @@ class Prewrite {
     const { key, assertion } = mutation;
     const level = this.#request.assertionLevel ?? 'off';
     if (assertion === undefined || level === 'off')
-      return own === undefined && loaded === undefined ? NOTHING_THERE : { kind: 'write', own, newest: loaded };
+      return own === undefined && loaded === undefined ? ABSENT_KEY : { kind: 'write', own, newest: loaded };
     if (loaded === 'unread' && level === 'fast') return { kind: 'write', own, newest: loaded };
     const newest = loaded === 'unread' ? this.#reader.newest(key) : loaded;
     const exists = newest !== undefined && isPut(newest);
@@ -336,7 +336,7 @@ class Prewrite {
    * Chooses the commit_ts of an async or one-phase commit: above max_ts, start_ts and for_update_ts, and at least the min_commit_ts of
    * the request and of the lock. Returns undefined if that exceeds the request's max_commit_ts.
    */
-  #promise(own: Lock | undefined): Ts | undefined {
+  #chooseCommitTs(own: Lock | undefined): Ts | undefined {
     const { startTs, forUpdateTs, minCommitTs, maxCommitTs } = this.#request;
     let base = this.#maxTs.current;
     if (startTs > base) base = startTs;
@@ -351,15 +351,15 @@ class Prewrite {
    * Writes the locks of a large transaction as one sorted batch, without an object per lock. Returns undefined if they
    * do not qualify.
    */
-  #writeLockRun(checked: readonly Checked[]): PrewriteResult | undefined {
+  #writeLockBatch(checked: readonly Checked[]): PrewriteResult | undefined {
     const { mutations, txnSize, generation = 0 } = this.#request;
     if (txnSize <= MANY_LOCKS || generation > 0 || this.#promisesCommitTs) return undefined;
-    if (mutations.length < RUN_MUTATIONS || !areRisingWrites(mutations, checked)) return undefined;
+    if (mutations.length < MIN_SORTED_MUTATIONS || !areAscendingWrites(mutations, checked)) return undefined;
     const groups: LockGroup[] = [];
     for (let from = 0, end = 0; from < mutations.length; from = end) {
-      end = endOfAlike(checked, from);
+      end = endOfLockGroup(checked, from);
       // Keys that were locked individually have no common lock to share.
-      if (groups.length * ALIKE_LOCKS > mutations.length) return undefined;
+      if (groups.length * MIN_LOCK_GROUP > mutations.length) return undefined;
       groups.push({
         model: this.#lock(mutations[from]!, checked[from]!, NO_TS),
         mutations: mutations.slice(from, end),
@@ -387,10 +387,10 @@ class Prewrite {
           break;
         case 'nothing':
           this.#maxTs.advance(startTs);
-          if (this.#promisesCommitTs) promised = this.#promise(undefined);
+          if (this.#promisesCommitTs) promised = this.#chooseCommitTs(undefined);
           break;
         case 'write':
-          if (this.#promisesCommitTs) promised = this.#promise(outcome.own);
+          if (this.#promisesCommitTs) promised = this.#chooseCommitTs(outcome.own);
           if (promised !== undefined)
             changes.putLock(mutations[i]!.key, this.#lock(mutations[i]!, outcome, promised), outcome.own);
           break;
@@ -435,19 +435,19 @@ class Prewrite {
    * One-phase commit: writes versions instead of locks. Undefined when it has to fall back, as it does when a pessimistic
    * transaction that neither locked nor checked its key would commit no later than the newest version there.
    */
-  #commitAtOnce(checked: readonly Checked[]): PrewriteResult | undefined {
+  #commitOnePhase(checked: readonly Checked[]): PrewriteResult | undefined {
     const { mutations, startTs, primary, forUpdateTs, lockTtlMs } = this.#request;
-    let commitTs = this.#promise(undefined);
+    let commitTs = this.#chooseCommitTs(undefined);
     if (commitTs === undefined) return undefined;
     for (const outcome of checked) {
       if (outcome.kind === 'done') return undefined;
       if (outcome.kind !== 'write' || outcome.own === undefined || outcome.own.minCommitTs <= commitTs) continue;
-      const promised = this.#promise(outcome.own);
+      const promised = this.#chooseCommitTs(outcome.own);
       if (promised === undefined) return undefined;
       if (promised > commitTs) commitTs = promised;
     }
     const changes = new Changes(mutations.length);
-    const singles = this.#endsInRun(checked) ? this.#firstNew : mutations.length;
+    const singles = this.#endsInSortedBatch(checked) ? this.#firstNew : mutations.length;
     for (let i = 0; i < singles; i++) {
       const outcome = checked[i]!;
       if (outcome.kind !== 'write') continue;
@@ -482,11 +482,11 @@ class Prewrite {
   }
 
   /** Returns whether the request ends with many new keys that only need their values written. */
-  #endsInRun(checked: readonly Checked[]): boolean {
+  #endsInSortedBatch(checked: readonly Checked[]): boolean {
     const { mutations } = this.#request;
-    if (mutations.length - this.#firstNew < RUN_MUTATIONS) return false;
+    if (mutations.length - this.#firstNew < MIN_SORTED_MUTATIONS) return false;
     for (let i = this.#firstNew; i < mutations.length; i++)
-      if (checked[i] !== NOTHING_THERE || lockKindOf(mutations[i]!.op) !== 'put') return false;
+      if (checked[i] !== ABSENT_KEY || lockKindOf(mutations[i]!.op) !== 'put') return false;
     return true;
   }
 
@@ -513,14 +513,17 @@ function mayHideCommit(error: KeyError): boolean {
 }
 
 /** Returns whether all mutations are to be written and their keys ascend. */
-function areRisingWrites(mutations: readonly Mutation[], checked: readonly Checked[]): checked is readonly Writable[] {
+function areAscendingWrites(
+  mutations: readonly Mutation[],
+  checked: readonly Checked[],
+): checked is readonly Writable[] {
   for (let i = 0; i < mutations.length; i++)
     if (checked[i]!.kind !== 'write' || (i > 0 && mutations[i]!.key <= mutations[i - 1]!.key)) return false;
   return true;
 }
 
 /** Returns the end of the outcomes that equal the one at `from`. */
-function endOfAlike(checked: readonly Writable[], from: number): number {
+function endOfLockGroup(checked: readonly Writable[], from: number): number {
   const { own, newest } = checked[from]!;
   let end = from + 1;
   while (end < checked.length && checked[end]!.own === own && checked[end]!.newest === newest) end++;

@@ -1,7 +1,7 @@
 /** Prints a Raft log segment in human-readable form. */
 
 import { assertNever } from '../../../base/index.ts';
-import { keyByKey } from '../../kv/sorted-batch.ts';
+import { toKeyOperations } from '../../kv/sorted-batch.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { decodeCommand } from '../command-codec.ts';
 import { type LogItem, readItems } from './log-items.ts';
@@ -74,7 +74,7 @@ function describeCommand(data: Uint8Array): string {
   const command = decodeCommand(data);
   if (command.kind === 'destroy-range') return `destroy range from ${printable(command.range.start)}`;
   if (command.kind !== 'write') return `${command.kind} ${JSON.stringify(command)}`;
-  const operations = keyByKey(command.operations).map((operation) =>
+  const operations = toKeyOperations(command.operations).map((operation) =>
     operation.kind === 'put'
       ? `put ${printable(operation.key)} (${operation.value.byteLength} bytes)`
       : `delete ${printable(operation.key)}`,

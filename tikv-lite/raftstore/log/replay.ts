@@ -56,7 +56,7 @@ interface LoadedSegment {
 }
 
 const READ_CHUNK_BYTES = 256 << 10;
-const NOTHING = Buffer.alloc(READ_CHUNK_BYTES);
+const ZEROS = Buffer.alloc(READ_CHUNK_BYTES);
 
 /**
  * Opens or creates the log. Rejects with StoreError 'corrupt', 'format-too-new' or 'locked', or with DiskError.
@@ -170,8 +170,8 @@ async function readSegment(
     let usedChunks = 0;
     for (let offset = 0; offset < sizeBytes; offset += READ_CHUNK_BYTES) {
       const chunk = await file.read(offset, Math.min(READ_CHUNK_BYTES, sizeBytes - offset));
-      const isUnused = Buffer.compare(chunk, NOTHING.subarray(0, chunk.byteLength)) === 0;
-      chunks.push(isUnused ? NOTHING.subarray(0, chunk.byteLength) : chunk);
+      const isUnused = Buffer.compare(chunk, ZEROS.subarray(0, chunk.byteLength)) === 0;
+      chunks.push(isUnused ? ZEROS.subarray(0, chunk.byteLength) : chunk);
       if (!isUnused) usedChunks = chunks.length;
     }
     const bytes = Buffer.concat(chunks.slice(0, usedChunks));
@@ -224,7 +224,7 @@ function replay(loaded: readonly LoadedSegment[], oldestPath: string): Omit<Repl
       }
     }
   }
-  requireFoundations(unfounded, oldestPath);
+  requireNoGaps(unfounded, oldestPath);
   return { regions, hardStateAt, truncatedAt, checkpoint, lastGroup: loaded.at(-1)?.scan.lastGroup ?? 0 };
 }
 
@@ -252,7 +252,7 @@ function replayItem(regions: Map<RegionId, RegionLog>, unfounded: Map<RegionId, 
 }
 
 /** A hole that no truncation point explains is damage. */
-function requireFoundations(unfounded: ReadonlyMap<RegionId, number>, oldestPath: string): void {
+function requireNoGaps(unfounded: ReadonlyMap<RegionId, number>, oldestPath: string): void {
   for (const [regionId, index] of unfounded)
     throw damagedStore(`${oldestPath} is missing: the raft log lacks the entries of region ${regionId} up to ${index}`);
 }

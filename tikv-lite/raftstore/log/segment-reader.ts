@@ -42,7 +42,7 @@ export function scanSegment(segment: Buffer, firstOffset: number, seed: number, 
     const header = readRecordHeader(segment, offset, seed);
     const payload = header === undefined ? undefined : readPayload(segment, offset, header);
     if (header === undefined || payload === undefined || header.group < group) {
-      return { records, end: judgeEnd(segment, offset, seed, header, group), lastGroup: group };
+      return { records, end: classifyEnd(segment, offset, seed, header, group), lastGroup: group };
     }
     records.push({ offset, group: header.group, payload });
     group = header.group;
@@ -50,7 +50,7 @@ export function scanSegment(segment: Buffer, firstOffset: number, seed: number, 
   }
 }
 
-function judgeEnd(
+function classifyEnd(
   segment: Buffer,
   offset: number,
   seed: number,

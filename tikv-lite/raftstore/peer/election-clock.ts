@@ -4,7 +4,7 @@
  * pre-vote is retried soon, because the other replicas may have received the leader's last message slightly later.
  */
 
-import { ASK_AGAIN_TICKS, LATE_LEADER_MS, MAX_TICKS_AT_ONCE, TICK_MS } from '../limits.ts';
+import { LATE_LEADER_MS, MAX_CATCH_UP_TICKS, TICK_MS, VOTE_RETRY_TICKS } from '../limits.ts';
 
 /** The number of pre-vote retries after which the backoff stops growing. */
 const MAX_DOUBLINGS = 4;
@@ -14,8 +14,8 @@ export class ElectionClock {
   #heardAtMs: number;
   /** The ticks counted since then. */
   #ticks = 0;
-  #questions = 0;
-  #ticksUntilQuestion = 0;
+  #voteRetries = 0;
+  #ticksUntilRetry = 0;
 
   constructor(nowMs: number, randomBelow: (bound: number) => number) {
     this.#heardAtMs = nowMs;
@@ -36,7 +36,7 @@ export class ElectionClock {
     const silentMs = nowMs - this.#heardAtMs;
     if (isStoreAlive && silentMs < LATE_LEADER_MS) return 0;
     const ticks = Math.ceil(silentMs / TICK_MS);
-    const due = Math.min(Math.max(0, ticks - this.#ticks), MAX_TICKS_AT_ONCE);
+    const due = Math.min(Math.max(0, ticks - this.#ticks), MAX_CATCH_UP_TICKS);
     this.#ticks = Math.max(ticks, this.#ticks);
     return due;
   }
@@ -44,14 +44,14 @@ export class ElectionClock {
   /** Called at every tick. Returns whether a pre-candidate should repeat its pre-vote. */
   asksAgain(isAsking: boolean): boolean {
     if (!isAsking) {
-      this.#questions = 0;
-      this.#ticksUntilQuestion = 0;
+      this.#voteRetries = 0;
+      this.#ticksUntilRetry = 0;
       return false;
     }
-    if (this.#ticksUntilQuestion === 0) {
-      const longest = ASK_AGAIN_TICKS * 2 ** Math.min(++this.#questions, MAX_DOUBLINGS);
-      this.#ticksUntilQuestion = ASK_AGAIN_TICKS + this.#randomBelow(longest);
+    if (this.#ticksUntilRetry === 0) {
+      const longest = VOTE_RETRY_TICKS * 2 ** Math.min(++this.#voteRetries, MAX_DOUBLINGS);
+      this.#ticksUntilRetry = VOTE_RETRY_TICKS + this.#randomBelow(longest);
     }
-    return --this.#ticksUntilQuestion === 0;
+    return --this.#ticksUntilRetry === 0;
   }
 }

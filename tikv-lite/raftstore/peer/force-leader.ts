@@ -19,12 +19,12 @@ export interface ForceLeaderReplica {
   readonly admin: { changePeers(changes: readonly PeerChange[]): Promise<Region> };
 }
 
-const NOBODY: ReadonlySet<StoreId> = new Set();
+const NO_STORES: ReadonlySet<StoreId> = new Set();
 
 export class ForceLeader {
   readonly #replica: ForceLeaderReplica;
   readonly #node: RawNode;
-  #givenUp = NOBODY;
+  #failedStores = NO_STORES;
   #lost: ReadonlySet<number> = new Set();
 
   constructor(replica: ForceLeaderReplica, node: RawNode) {
@@ -44,20 +44,20 @@ export class ForceLeader {
 
   /** Stands for election without the members on these stores. */
   leadWithout(stores: ReadonlySet<StoreId>): void {
-    this.#givenUp = stores;
+    this.#failedStores = stores;
     this.membersChanged();
     if (!this.#replica.isLeader) this.#node.campaign();
   }
 
   membersChanged(): void {
-    if (this.#givenUp.size === 0) return;
+    if (this.#failedStores.size === 0) return;
     this.#lost = new Set(this.#lostMembers().map(({ peerId }) => peerId));
     this.#node.goOnWithout(this.#lost);
-    if (this.#lost.size === 0) this.#givenUp = NOBODY;
+    if (this.#lost.size === 0) this.#failedStores = NO_STORES;
   }
 
   #lostMembers(): readonly PeerDescriptor[] {
-    return this.#replica.region.peers.filter(({ storeId }) => this.#givenUp.has(storeId));
+    return this.#replica.region.peers.filter(({ storeId }) => this.#failedStores.has(storeId));
   }
 
   /**

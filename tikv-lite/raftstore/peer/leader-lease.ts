@@ -21,10 +21,10 @@ export class LeaderLease {
   #untilMs = 0;
   #electedAtMs = Number.NEGATIVE_INFINITY;
   #round = 0;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #renewalSentAtMs = Number.NEGATIVE_INFINITY;
   #handoverTerm = 0;
   /** The index of this leader's last proposed region change. */
-  #reorganisedAt = 0;
+  #regionChangeIndex = 0;
   /** The callers that wait for the lease, each with its deadline. */
   #waiters: { readonly settle: (isHeld: boolean) => void; readonly untilMs: number }[] = [];
 
@@ -60,11 +60,11 @@ export class LeaderLease {
 
   /** A change of the region was proposed at `index`. */
   reorganisedAt(index: number): void {
-    this.#reorganisedAt = index;
+    this.#regionChangeIndex = index;
   }
 
   steppedDown(): void {
-    this.#reorganisedAt = 0;
+    this.#regionChangeIndex = 0;
     this.revoke();
   }
 
@@ -75,14 +75,14 @@ export class LeaderLease {
 
   /** Called when the first entry of the term is applied, which proves that a quorum acknowledged the new leader. */
   began(appliedIndex: number): void {
-    if (this.isHandedOver || appliedIndex < this.#reorganisedAt) return;
+    if (this.isHandedOver || appliedIndex < this.#regionChangeIndex) return;
     this.#untilMs = Math.max(this.#untilMs, this.#electedAtMs + LEASE_MS);
     if (this.isHeld) this.settle(true);
   }
 
   /** Starts a renewal round unless one started recently. */
   renew(): void {
-    if (this.#nowMs() - this.#askedAtMs >= LEASE_MS / 4) this.#node.readIndex(this.#newRound());
+    if (this.#nowMs() - this.#renewalSentAtMs >= LEASE_MS / 4) this.#node.readIndex(this.#newRound());
   }
 
   /** Resolves with true when the lease is held, or with false after a timeout. All waiters share one renewal round. */
@@ -110,8 +110,8 @@ export class LeaderLease {
 
   /** Called when a quorum has acknowledged a round. */
   confirmed(context: Uint8Array, appliedIndex: number): void {
-    if (appliedIndex < this.#reorganisedAt) {
-      this.#askedAtMs = Number.NEGATIVE_INFINITY;
+    if (appliedIndex < this.#regionChangeIndex) {
+      this.#renewalSentAtMs = Number.NEGATIVE_INFINITY;
       return;
     }
     const sentAtMs = Buffer.from(context.buffer, context.byteOffset, context.byteLength).readDoubleBE(9);
@@ -128,12 +128,12 @@ export class LeaderLease {
   }
 
   #newRound(): Uint8Array {
-    this.#askedAtMs = this.#nowMs();
+    this.#renewalSentAtMs = this.#nowMs();
     this.#round++;
     const context = Buffer.alloc(CONTEXT_BYTES);
     context[0] = LEASE_ROUND;
     context.writeDoubleBE(this.#round, 1);
-    context.writeDoubleBE(this.#askedAtMs, 9);
+    context.writeDoubleBE(this.#renewalSentAtMs, 9);
     return context;
   }
 }

@@ -5,7 +5,7 @@
 
 import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
-import { EVACUATE_AGAIN_MS, HANDOVER_MS, MAX_HEIR_SILENCE_MS } from '../limits.ts';
+import { EVACUATE_AGAIN_MS, HANDOVER_MS, MAX_TRANSFEREE_SILENCE_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
@@ -96,7 +96,9 @@ export class Leadership<R extends LeadingReplica> {
     if (leadTransferee !== 0) return false;
     const able = this.#replica.region.peers.filter(({ peerId, storeId, role }) => {
       const isReplicating = progress.get(peerId)?.state === 'StateReplicate';
-      return role === 'voter' && peerId !== id && isReplicating && this.#host.silenceOf(storeId) < MAX_HEIR_SILENCE_MS;
+      return (
+        role === 'voter' && peerId !== id && isReplicating && this.#host.silenceOf(storeId) < MAX_TRANSFEREE_SILENCE_MS
+      );
     });
     const stores = this.#host.health.fitterStores(able.map(({ storeId }) => storeId));
     const heirs = able.filter(({ storeId }) => stores.includes(storeId));

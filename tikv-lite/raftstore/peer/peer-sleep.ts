@@ -11,7 +11,7 @@ import type { RawNode } from '../../../raft/index.ts';
 import { HEARTBEAT_TICKS, HIBERNATE_TICKS, LEADERLESS_TICKS } from '../limits.ts';
 
 /** The replica state, other than Raft's, that the decision depends on. */
-export interface Sleeper {
+export interface HibernatingReplica {
   readonly peerId: PeerId;
   readonly region: Region;
   readonly isInitialised: boolean;
@@ -23,20 +23,20 @@ export interface Sleeper {
 }
 
 export class PeerSleep {
-  readonly #sleeper: Sleeper;
+  readonly #replica: HibernatingReplica;
   readonly #node: RawNode;
   /** Ticks since anything happened that a sleeping replica would have missed. */
-  #quietTicks = 0;
-  #unreadTicks = 0;
+  #idleTicks = 0;
+  #ticksSinceRead = 0;
   /** Ticks since a leader was heard. */
-  #unledTicks = 0;
+  #leaderlessTicks = 0;
   #isAsleep = false;
   /** The followers that have agreed to hibernate since the leader's last activity. */
-  readonly #consents = new Set<PeerId>();
+  readonly #hibernateVotes = new Set<PeerId>();
   #areOthersAsleep = false;
 
-  constructor(sleeper: Sleeper, node: RawNode) {
-    this.#sleeper = sleeper;
+  constructor(sleeper: HibernatingReplica, node: RawNode) {
+    this.#replica = sleeper;
     this.#node = node;
   }
 
@@ -46,29 +46,29 @@ export class PeerSleep {
 
   /** Whether this is a leader with nothing to replicate, so that only its lease depends on its heartbeats. */
   get isQuietLeader(): boolean {
-    return this.#node.isLeader && (this.#areOthersAsleep || (this.#quietTicks > 1 && this.#hasNothingOpen()));
+    return this.#node.isLeader && (this.#areOthersAsleep || (this.#idleTicks > 1 && this.#hasNoPendingWork()));
   }
 
   noteTick(): void {
-    this.#quietTicks++;
-    this.#unreadTicks++;
-    this.#unledTicks++;
+    this.#idleTicks++;
+    this.#ticksSinceRead++;
+    this.#leaderlessTicks++;
   }
 
   heardLeader(): void {
-    this.#unledTicks = 0;
+    this.#leaderlessTicks = 0;
   }
 
   /** Whether a replica without a leader is due for its periodic stale peer check. */
   get isUnled(): boolean {
-    return this.#unledTicks > 0 && this.#unledTicks % LEADERLESS_TICKS === 0 && !this.#node.isLeader;
+    return this.#leaderlessTicks > 0 && this.#leaderlessTicks % LEADERLESS_TICKS === 0 && !this.#node.isLeader;
   }
 
   /** Records activity. Returns true if the replica was hibernated. */
   stir(): boolean {
-    this.#quietTicks = 0;
+    this.#idleTicks = 0;
     this.#areOthersAsleep = false;
-    if (this.#consents.size > 0) this.#consents.clear();
+    if (this.#hibernateVotes.size > 0) this.#hibernateVotes.clear();
     const wasAsleep = this.#isAsleep;
     this.#isAsleep = false;
     return wasAsleep;
@@ -76,7 +76,7 @@ export class PeerSleep {
 
   /** Records a read, which does not wake the followers. Returns true if the leader was hibernated. */
   noteRead(): boolean {
-    this.#unreadTicks = 0;
+    this.#ticksSinceRead = 0;
     const wasAsleep = this.#isAsleep;
     this.#isAsleep = false;
     return wasAsleep;
@@ -88,13 +88,13 @@ export class PeerSleep {
 
   /** Whether this leader should send a hibernate request now. */
   get asks(): boolean {
-    const isTime = this.#quietTicks >= HIBERNATE_TICKS && this.#quietTicks % HEARTBEAT_TICKS === 0;
+    const isTime = this.#idleTicks >= HIBERNATE_TICKS && this.#idleTicks % HEARTBEAT_TICKS === 0;
     if (!isTime || (this.#areOthersAsleep && this.#isRead())) return false;
     return this.#node.isLeader && this.#isIdle();
   }
 
   #isRead(): boolean {
-    return this.#unreadTicks < HIBERNATE_TICKS;
+    return this.#ticksSinceRead < HIBERNATE_TICKS;
   }
 
   /**
@@ -102,7 +102,7 @@ export class PeerSleep {
    * woken.
    */
   get isForgotten(): boolean {
-    return this.#quietTicks > 0 && this.#quietTicks % (2 * HIBERNATE_TICKS) === 0 && !this.#node.isLeader;
+    return this.#idleTicks > 0 && this.#idleTicks % (2 * HIBERNATE_TICKS) === 0 && !this.#node.isLeader;
   }
 
   /**
@@ -110,29 +110,29 @@ export class PeerSleep {
    * committed.
    */
   isPossibleUnder(leader: PeerId): boolean {
-    const { isInitialised, isMerging } = this.#sleeper;
-    return isInitialised && !isMerging && this.#node.lead === leader && this.#hasNothingOpen();
+    const { isInitialised, isMerging } = this.#replica;
+    return isInitialised && !isMerging && this.#node.lead === leader && this.#hasNoPendingWork();
   }
 
   /** Records a follower's consent. Returns true if all have consented and the leader can still hibernate. */
   consent(follower: PeerId): boolean {
-    if (!this.#node.isLeader || this.#quietTicks < HIBERNATE_TICKS) return false;
-    this.#consents.add(follower);
-    const { region, peerId: own } = this.#sleeper;
-    const areAll = region.peers.every(({ peerId }) => peerId === own || this.#consents.has(peerId));
+    if (!this.#node.isLeader || this.#idleTicks < HIBERNATE_TICKS) return false;
+    this.#hibernateVotes.add(follower);
+    const { region, peerId: own } = this.#replica;
+    const areAll = region.peers.every(({ peerId }) => peerId === own || this.#hibernateVotes.has(peerId));
     this.#areOthersAsleep = areAll && this.#isIdle();
     return this.#areOthersAsleep && !this.#isRead();
   }
 
-  #hasNothingOpen(): boolean {
-    if (this.#sleeper.isInstalling || this.#node.hasPendingSnapshot) return false;
+  #hasNoPendingWork(): boolean {
+    if (this.#replica.isInstalling || this.#node.hasPendingSnapshot) return false;
     const { lastIndex, committed, applied, hasPendingConfChange } = this.#node;
-    return !this.#sleeper.hasUnanswered && lastIndex === committed && committed === applied && !hasPendingConfChange;
+    return !this.#replica.hasUnanswered && lastIndex === committed && committed === applied && !hasPendingConfChange;
   }
 
   #isIdle(): boolean {
-    const { isServing, isMerging, region, peerId } = this.#sleeper;
-    if (!isServing || isMerging || !this.#hasNothingOpen() || isJoint(region)) return false;
+    const { isServing, isMerging, region, peerId } = this.#replica;
+    if (!isServing || isMerging || !this.#hasNoPendingWork() || isJoint(region)) return false;
     const { progress, leadTransferee, lastIndex } = this.#node.status();
     if (leadTransferee !== 0) return false;
     for (const [id, one] of progress) {

@@ -70,12 +70,12 @@ export class Proposals<R extends ProposingReplica> {
   readonly #log: RegionLog;
   readonly #lease: LeaderLease;
   /** The total of the proposals in flight. */
-  readonly #underWay: ProposalSum;
+  readonly #inFlight: ProposalSum;
   /** Not in the log yet. */
   readonly #waiting: ProposalQueue;
   /** In the log, not applied yet. */
   readonly #proposed: ProposalQueue;
-  #stoppingFrom: number | undefined;
+  #mergeMinIndex: number | undefined;
   /** The resulting regions of the change whose effect is running. */
   #outcome: readonly Region[] = [];
 
@@ -85,9 +85,9 @@ export class Proposals<R extends ProposingReplica> {
     this.#node = node;
     this.#log = log;
     this.#lease = lease;
-    this.#underWay = new ProposalSum(host.flow.underWay);
-    this.#waiting = new ProposalQueue(this.#underWay);
-    this.#proposed = new ProposalQueue(this.#underWay);
+    this.#inFlight = new ProposalSum(host.flow.underWay);
+    this.#waiting = new ProposalQueue(this.#inFlight);
+    this.#proposed = new ProposalQueue(this.#inFlight);
   }
 
   /** Whether any proposals are not in the log yet. */
@@ -110,7 +110,7 @@ export class Proposals<R extends ProposingReplica> {
 
   /** The `minIndex` of a PrepareMerge that is in the log of this leader and not applied. */
   get stoppingFrom(): number | undefined {
-    return this.#stoppingFrom;
+    return this.#mergeMinIndex;
   }
 
   /** See `RegionKv.propose`. */
@@ -144,7 +144,7 @@ export class Proposals<R extends ProposingReplica> {
 
   #enqueue(data: Uint8Array, command: ProposedCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
-    const refusal = this.#host.admission.refusal(replica.region, data.length, this.#underWay, command);
+    const refusal = this.#host.admission.refusal(replica.region, data.length, this.#inFlight, command);
     if (refusal !== undefined)
       return Promise.reject(replica.errors.refuse(refusal.kind, refusal.message, refusal.details));
     if (replica.isRemoved) return Promise.reject(replica.errors.refuse('region-not-found', 'the replica was removed'));
@@ -164,7 +164,7 @@ export class Proposals<R extends ProposingReplica> {
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
       if (this.#node.isLeader && !admits(next.data.length)) break;
       this.#waiting.shift();
-      const refusal = this.#hand(next);
+      const refusal = this.#proposeToRaft(next);
       if (refusal !== undefined) {
         next.reject(refusal);
         continue;
@@ -177,14 +177,14 @@ export class Proposals<R extends ProposingReplica> {
   }
 
   /** Passes a proposal to Raft, or returns the error that prevents it. */
-  #hand(proposal: Proposal): RegionError | undefined {
+  #proposeToRaft(proposal: Proposal): RegionError | undefined {
     const { data, command } = proposal;
     const replica = this.#replica;
     if (!this.#node.isLeader) return replica.errors.notLeader();
     if (replica.isMerging && command.kind !== 'rollback-merge') return replica.errors.proposalInMergingMode();
     if (replica.applier.isBlocked)
       return replica.errors.refuse('server-is-busy', 'the raft log is still being replayed');
-    if (command.kind === 'prepare-merge') return this.#handPrepareMerge(proposal, command);
+    if (command.kind === 'prepare-merge') return this.#proposePrepareMerge(proposal, command);
     if (!isWrite(command) && command.epochVersion !== replica.epoch.version) return replica.errors.epochNotMatch();
     if (command.kind === 'change-peers') {
       const refusal = this.#refuseMembership(command);
@@ -205,7 +205,7 @@ export class Proposals<R extends ProposingReplica> {
   }
 
   /** Fills in `minIndex`, because only now is it known which entries some member may lack. */
-  #handPrepareMerge(proposal: Proposal, command: PrepareMergeCommand): RegionError | undefined {
+  #proposePrepareMerge(proposal: Proposal, command: PrepareMergeCommand): RegionError | undefined {
     const replica = this.#replica;
     const { version, confVer } = replica.epoch;
     if (command.epochVersion !== version || command.confVer !== confVer) return replica.errors.epochNotMatch();
@@ -215,7 +215,7 @@ export class Proposals<R extends ProposingReplica> {
     const complete = { ...command, minIndex };
     proposal.command = complete;
     if (this.#node.propose(encodeAdmin(complete)) !== 'ok') return replica.errors.notLeader();
-    this.#stoppingFrom = minIndex;
+    this.#mergeMinIndex = minIndex;
     this.#lease.revoke();
     return undefined;
   }
@@ -255,7 +255,7 @@ export class Proposals<R extends ProposingReplica> {
 
   /** Called when a PrepareMerge entry has been applied or rejected. */
   mergeDecided(): void {
-    this.#stoppingFrom = undefined;
+    this.#mergeMinIndex = undefined;
   }
 
   /** Rejects the waiting proposals, or the oldest `count` of them. */
@@ -273,6 +273,6 @@ export class Proposals<R extends ProposingReplica> {
   /** Abandons all proposals, whose outcome the next leader decides. */
   steppedDown(): void {
     this.abandon('stale-command', 'leadership was lost while the proposal was under way');
-    this.#stoppingFrom = undefined;
+    this.#mergeMinIndex = undefined;
   }
 }

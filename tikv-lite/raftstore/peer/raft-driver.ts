@@ -7,7 +7,7 @@
 import type { PeerId, StoreId } from '../../../base/index.ts';
 import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
 import { isFromLeader } from '../../../raft/index.ts';
-import { ALIVE_MS, ELECTION_TICKS, LEASE_MS, UNFIT_ELECTION_TICKS } from '../limits.ts';
+import { ELECTION_TICKS, KEEPALIVE_MS, LEASE_MS, UNHEALTHY_ELECTION_TICKS } from '../limits.ts';
 import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import { StoreError } from '../store-error.ts';
 import type { StoreHealth } from '../store-health.ts';
@@ -102,7 +102,7 @@ export class RaftDriver<R extends DrivenReplica> {
   #defersElection(): boolean {
     const isFit = this.#host.health.leaderTrouble === undefined && !this.#replica.isDiverged;
     if (isFit || this.#node.isLeader) return false;
-    return this.#deferredTicks++ < ELECTION_TICKS + UNFIT_ELECTION_TICKS;
+    return this.#deferredTicks++ < ELECTION_TICKS + UNHEALTHY_ELECTION_TICKS;
   }
 
   /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
@@ -219,6 +219,6 @@ export class RaftDriver<R extends DrivenReplica> {
     if (this.#node.isLeader) return 1;
     const { leader } = this.#replica;
     const silentMs = leader && this.#host.silenceOf(leader.storeId);
-    return this.#elections.dueTicks(this.#host.attentiveMs(), silentMs !== undefined && silentMs < ALIVE_MS);
+    return this.#elections.dueTicks(this.#host.attentiveMs(), silentMs !== undefined && silentMs < KEEPALIVE_MS);
   }
 }

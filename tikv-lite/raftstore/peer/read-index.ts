@@ -29,8 +29,8 @@ import type { PeerErrors } from './peer-errors.ts';
 export const INDEX_ROUND = 1;
 const CONTEXT_BYTES = 25;
 /** Each incarnation of a replica numbers its requests from a random multiple of this. */
-const NUMBERS_PER_LIFE = 2 ** 22;
-const LIVES = 2 ** 30;
+const IDS_PER_INCARNATION = 2 ** 22;
+const INCARNATIONS = 2 ** 30;
 
 /** The replica whose reads these are. */
 export interface ReadingReplica extends RegionReplica {
@@ -88,9 +88,9 @@ export class ReadIndex<R extends ReadingReplica> {
   #queued: WaitingRead[] = [];
   readonly #rounds = new Map<string, Round>();
   /** Reads that wait for their index to be applied. */
-  #behind: WaitingRead[] = [];
+  #awaitingApply: WaitingRead[] = [];
   /** The number of requests that wait for the observers. */
-  #asked = 0;
+  #awaitingObservers = 0;
   #waiting = 0;
 
   constructor(replica: R, node: RawNode, host: ReadingHost<R>) {
@@ -143,11 +143,11 @@ export class ReadIndex<R extends ReadingReplica> {
       const untilMs = this.#host.monotonicMs() + READ_TIMEOUT_MS;
       this.#waiting++;
       this.#queued.push({ readTs, version, untilMs, resolve, reject, index: 0 });
-      this.#askForQueued();
+      this.#requestForQueued();
     });
   }
 
-  #askForQueued(): void {
+  #requestForQueued(): void {
     if (this.#queued.length === 0 || this.#rounds.size >= MAX_READ_ROUNDS) return;
     const reads = this.#queued;
     this.#queued = [];
@@ -156,11 +156,11 @@ export class ReadIndex<R extends ReadingReplica> {
     const context = this.#newContext(readTs);
     const round: Round = { context, readTs, reads, askedAtMs: 0 };
     this.#rounds.set(keyFromBytes(context), round);
-    this.#ask(round);
+    this.#requestReadIndex(round);
   }
 
   #newContext(readTs: Ts): Uint8Array {
-    const first = this.#nextNumber ?? this.#host.randomBelow(LIVES) * NUMBERS_PER_LIFE;
+    const first = this.#nextNumber ?? this.#host.randomBelow(INCARNATIONS) * IDS_PER_INCARNATION;
     this.#nextNumber = first + 1;
     const context = Buffer.alloc(CONTEXT_BYTES);
     context[0] = INDEX_ROUND;
@@ -170,7 +170,7 @@ export class ReadIndex<R extends ReadingReplica> {
     return context;
   }
 
-  #ask(round: Round): void {
+  #requestReadIndex(round: Round): void {
     const { context, readTs } = round;
     round.askedAtMs = this.#host.monotonicMs();
     if (!this.#node.isLeader) {
@@ -188,7 +188,7 @@ export class ReadIndex<R extends ReadingReplica> {
   /** Handles a read index request from another replica. */
   asked(question: Message): void {
     const context = question.entries[0]?.data;
-    if (!this.#node.isLeader || !this.#replica.isServing || this.#asked >= MAX_PENDING_READ_INDEXES) return;
+    if (!this.#node.isLeader || !this.#replica.isServing || this.#awaitingObservers >= MAX_PENDING_READ_INDEXES) return;
     this.#prepared(readTsOf(context), () => {
       if (this.#replica.hasLease) this.#answer(question);
       else this.#node.step(question);
@@ -209,13 +209,13 @@ export class ReadIndex<R extends ReadingReplica> {
       answer();
       return;
     }
-    this.#asked++;
+    this.#awaitingObservers++;
     preparing
       .then(() => {
         if (this.#node.isLeader && this.#node.term === term && this.#replica.isServing) answer();
       }, reportIfBug)
       .finally(() => {
-        this.#asked--;
+        this.#awaitingObservers--;
       });
   }
 
@@ -234,19 +234,19 @@ export class ReadIndex<R extends ReadingReplica> {
     this.#rounds.delete(key);
     for (const read of round.reads) {
       read.index = index;
-      this.#behind.push(read);
+      this.#awaitingApply.push(read);
     }
     this.applied();
-    this.#askForQueued();
+    this.#requestForQueued();
   }
 
   /** Completes the reads whose index is now applied. */
   applied(): void {
-    if (this.#behind.length === 0 || this.#replica.isInstalling) return;
+    if (this.#awaitingApply.length === 0 || this.#replica.isInstalling) return;
     const { appliedIndex } = this.#replica;
-    const due = this.#behind.filter(({ index }) => index <= appliedIndex);
+    const due = this.#awaitingApply.filter(({ index }) => index <= appliedIndex);
     if (due.length === 0) return;
-    this.#behind = this.#behind.filter(({ index }) => index > appliedIndex);
+    this.#awaitingApply = this.#awaitingApply.filter(({ index }) => index > appliedIndex);
     for (const read of due) {
       const refusal = this.#refusal(read.version);
       this.#waiting--;
@@ -257,7 +257,7 @@ export class ReadIndex<R extends ReadingReplica> {
 
   /** Called when this replica starts to serve as leader, so that it resolves its own pending requests. */
   serving(): void {
-    for (const round of [...this.#rounds.values()]) this.#ask(round);
+    for (const round of [...this.#rounds.values()]) this.#requestReadIndex(round);
   }
 
   tick(): void {
@@ -268,13 +268,13 @@ export class ReadIndex<R extends ReadingReplica> {
       if (round.reads.every(isOver)) {
         this.#rounds.delete(key);
         this.#expire(round.reads);
-      } else if (nowMs - round.askedAtMs >= READ_RETRY_MS) this.#ask(round);
+      } else if (nowMs - round.askedAtMs >= READ_RETRY_MS) this.#requestReadIndex(round);
     }
-    this.#expire(this.#behind.filter(isOver));
-    this.#behind = this.#behind.filter((read) => !isOver(read));
+    this.#expire(this.#awaitingApply.filter(isOver));
+    this.#awaitingApply = this.#awaitingApply.filter((read) => !isOver(read));
     this.#expire(this.#queued.filter(isOver));
     this.#queued = this.#queued.filter((read) => !isOver(read));
-    this.#askForQueued();
+    this.#requestForQueued();
   }
 
   #expire(reads: readonly WaitingRead[]): void {
@@ -289,9 +289,13 @@ export class ReadIndex<R extends ReadingReplica> {
   /** Rejects all waiting reads. */
   abandon(kind: RegionErrorKind, message: string): void {
     if (this.#waiting === 0) return;
-    const reads = [...this.#queued, ...this.#behind, ...[...this.#rounds.values()].flatMap((round) => round.reads)];
+    const reads = [
+      ...this.#queued,
+      ...this.#awaitingApply,
+      ...[...this.#rounds.values()].flatMap((round) => round.reads),
+    ];
     this.#queued = [];
-    this.#behind = [];
+    this.#awaitingApply = [];
     this.#rounds.clear();
     this.#waiting = 0;
     for (const { reject } of reads) reject(this.#replica.errors.refuse(kind, message));

@@ -27,8 +27,8 @@ export class FlowMeter {
   #uncheckedBytes = 0;
   /** The cumulative flow. Region and store heartbeats each report the difference since their last report. */
   readonly #flow = { ...NO_FLOW };
-  #toldOfRegion = NO_FLOW;
-  #toldOfStore = NO_FLOW;
+  #atRegionHeartbeat = NO_FLOW;
+  #atStoreHeartbeat = NO_FLOW;
 
   /** As last measured by the split checker. */
   get approximateBytes(): number {
@@ -77,17 +77,17 @@ export class FlowMeter {
 
   /** Returns the flow since the last store heartbeat, or undefined if there was none. */
   takeForStore(): Flow | undefined {
-    const { readRequests, writeRequests } = this.#toldOfStore;
+    const { readRequests, writeRequests } = this.#atStoreHeartbeat;
     if (this.#flow.readRequests === readRequests && this.#flow.writeRequests === writeRequests) return undefined;
-    const flow = since(this.#flow, this.#toldOfStore);
-    this.#toldOfStore = { ...this.#flow };
+    const flow = since(this.#flow, this.#atStoreHeartbeat);
+    this.#atStoreHeartbeat = { ...this.#flow };
     return flow;
   }
 
   /** Returns the flow since the last call. Only a region that was never measured reports a size of 0. */
   take(): ReportedFlow {
-    const { bytesWritten, keysWritten, bytesRead, keysRead } = since(this.#flow, this.#toldOfRegion);
-    this.#toldOfRegion = { ...this.#flow };
+    const { bytesWritten, keysWritten, bytesRead, keysRead } = since(this.#flow, this.#atRegionHeartbeat);
+    this.#atRegionHeartbeat = { ...this.#flow };
     return {
       approximateBytes: this.#isMeasured ? Math.max(1, this.#approximateBytes) : this.#approximateBytes,
       approximateKeys: this.#approximateKeys,
@@ -124,7 +124,7 @@ export interface FollowerView extends Pick<Status, 'id' | 'progress'> {
 export class FollowerMeter {
   readonly #heardAtMs = new Map<PeerId, number>();
   /** The peers last reported as down or pending. */
-  #ailing = new Set<PeerId>();
+  #unhealthyPeers = new Set<PeerId>();
 
   heard(peerId: PeerId, nowMs: number): void {
     this.#heardAtMs.set(peerId, nowMs);
@@ -139,22 +139,22 @@ export class FollowerMeter {
       const downMs = this.#silenceOf(peer.peerId, view.nowMs);
       if (downMs >= DOWN_AFTER_MS) downPeers.push({ peer, downMs });
     }
-    this.#ailing = new Set([...pendingPeers, ...downPeers.map(({ peer }) => peer)].map(({ peerId }) => peerId));
+    this.#unhealthyPeers = new Set([...pendingPeers, ...downPeers.map(({ peer }) => peer)].map(({ peerId }) => peerId));
     return { downPeers, pendingPeers };
   }
 
   get isAnybodyAiling(): boolean {
-    return this.#ailing.size > 0;
+    return this.#unhealthyPeers.size > 0;
   }
 
   /** Returns whether a follower that has just responded is healthy, although the last report said otherwise. */
   hasRecovered(peerId: PeerId, view: FollowerView): boolean {
-    return this.#ailing.has(peerId) && !isPending(peerId, view) && this.#ailing.delete(peerId);
+    return this.#unhealthyPeers.has(peerId) && !isPending(peerId, view) && this.#unhealthyPeers.delete(peerId);
   }
 
   clear(): void {
     this.#heardAtMs.clear();
-    this.#ailing.clear();
+    this.#unhealthyPeers.clear();
   }
 
   /** For a peer that was never heard, the silence is counted from the first call. */

@@ -64,7 +64,7 @@ export interface ReceivingHost<P extends ReceivingPeer> {
 
 const RETRY_MS = 1000;
 
-interface Arrival {
+interface ReceivedSnapshot {
   readonly point: SnapshotPoint;
   readonly region: Region;
   /** The log records it as being applied, so a restart may need the file. */
@@ -76,7 +76,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   /** The regions whose snapshots are being written to staging files. */
   readonly #receiving = new Set<RegionId>();
   /** The snapshots that are staged and have been passed to Raft. */
-  readonly #arrived = new Map<RegionId, Arrival>();
+  readonly #arrived = new Map<RegionId, ReceivedSnapshot>();
   /** The regions that wait for a checkpoint before their snapshot is applied. */
   readonly #preparing = new Set<RegionId>();
   #installing: Promise<void> = Promise.resolve();
@@ -114,7 +114,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return true;
     const { region } = arrival;
-    const isFree = this.#obstacle(region) === undefined;
+    const isFree = this.#overlappingRegion(region) === undefined;
     if (isFree && this.#isCovered(peer, region)) return true;
     if (this.#preparing.has(peer.regionId)) return false;
     this.#preparing.add(peer.regionId);
@@ -165,7 +165,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     this.#installing = this.#installing.then(() => this.#install(peer, arrival, formerRange));
   }
 
-  async #install(peer: P, { point, region }: Arrival, formerRange: KeyRange | undefined): Promise<void> {
+  async #install(peer: P, { point, region }: ReceivedSnapshot, formerRange: KeyRange | undefined): Promise<void> {
     const { engine, staging, logger } = this.#host;
     const isWanted = (): boolean => !peer.isRemoved && !this.#host.isOver();
     while (isWanted()) {
@@ -193,7 +193,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     await this.#host.staging.discard(point);
   }
 
-  #admit(header: RegionMessage): Arrival {
+  #admit(header: RegionMessage): ReceivedSnapshot {
     const { regionId, message, to } = header;
     const snapshot = message?.snapshot;
     const region = snapshot === undefined ? undefined : decodeDescription(snapshot.data);
@@ -210,7 +210,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
 
   #checkRange(region: Region): void {
     const { regionId, range } = region;
-    const obstacle = this.#obstacle(region);
+    const obstacle = this.#overlappingRegion(region);
     if (obstacle !== undefined) {
       this.#host.refused(region);
       throw refusal(regionId, `region ${obstacle} is in its range`);
@@ -222,7 +222,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   }
 
   /** Returns a region that overlaps the snapshot and would not be removed by it. */
-  #obstacle({ regionId, range, ...rest }: Region): RegionId | undefined {
+  #overlappingRegion({ regionId, range, ...rest }: Region): RegionId | undefined {
     const others = this.#host.replicasIn(range).filter((other) => other.regionId !== regionId);
     if (others.length === 0) return undefined;
     const replaced = this.#host.replacedBy({ regionId, range, ...rest });

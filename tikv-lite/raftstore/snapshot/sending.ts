@@ -37,7 +37,7 @@ interface Prepared {
 
 export class SnapshotSender<P extends SendingPeer> {
   readonly #host: SendingHost<P>;
-  readonly #wanted = new Set<P>();
+  readonly #requestedBy = new Set<P>();
   readonly #prepared = new Map<RegionId, Prepared>();
   /** Handed to raft, not yet in a message. */
   readonly #handedOut = new Map<Snapshot, { readonly peer: P; readonly view: KvSnapshot }>();
@@ -56,7 +56,7 @@ export class SnapshotSender<P extends SendingPeer> {
   take(peer: P): Snapshot | undefined {
     const prepared = this.#prepared.get(peer.regionId);
     if (prepared === undefined) {
-      this.#wanted.add(peer);
+      this.#requestedBy.add(peer);
       this.#host.wake(peer);
       return undefined;
     }
@@ -67,15 +67,15 @@ export class SnapshotSender<P extends SendingPeer> {
 
   /** Whether a snapshot is waiting to be prepared. */
   get wantsTurn(): boolean {
-    return this.#wanted.size > 0;
+    return this.#requestedBy.size > 0;
   }
 
   /** Called at the start of a loop iteration. */
   prepare(): void {
-    if (this.#wanted.size === 0 || !this.#host.isSettled()) return;
-    for (const peer of this.#wanted) {
+    if (this.#requestedBy.size === 0 || !this.#host.isSettled()) return;
+    for (const peer of this.#requestedBy) {
       if (this.count >= MAX_OUTGOING_SNAPSHOTS) return;
-      this.#wanted.delete(peer);
+      this.#requestedBy.delete(peer);
       // A leader that cannot commit in its term yet may need this very follower for it.
       if (!peer.isLeader || peer.isRemoved || peer.isMerging || this.#prepared.has(peer.regionId)) continue;
       const { region, index, term } = peer.checkpoint;
@@ -114,7 +114,7 @@ export class SnapshotSender<P extends SendingPeer> {
 
   /** Releases the unsent snapshots of a removed replica. */
   forget(peer: P): void {
-    this.#wanted.delete(peer);
+    this.#requestedBy.delete(peer);
     this.#prepared.get(peer.regionId)?.view.release();
     this.#prepared.delete(peer.regionId);
     for (const [snapshot, held] of this.#handedOut) {
@@ -126,7 +126,7 @@ export class SnapshotSender<P extends SendingPeer> {
 
   /** Releases all unsent snapshots. */
   close(): void {
-    this.#wanted.clear();
+    this.#requestedBy.clear();
     for (const { view } of this.#prepared.values()) view.release();
     for (const { view } of this.#handedOut.values()) view.release();
     this.#prepared.clear();
@@ -144,7 +144,7 @@ export class SnapshotSender<P extends SendingPeer> {
   async #send(header: RegionMessage, described: Region, view: KvSnapshot): Promise<void> {
     const progress = { chunks: 0, isOver: false };
     try {
-      const chunks = this.#paced(contentsOf(view, described.range), progress);
+      const chunks = this.#rateLimited(contentsOf(view, described.range), progress);
       await Promise.race([this.#host.transport.sendSnapshot({ header, chunks }), this.#stalled(progress)]);
     } finally {
       progress.isOver = true;
@@ -152,7 +152,7 @@ export class SnapshotSender<P extends SendingPeer> {
     }
   }
 
-  async *#paced(
+  async *#rateLimited(
     contents: AsyncIterable<Uint8Array>,
     progress: { chunks: number; isOver: boolean },
   ): AsyncGenerator<Uint8Array> {

@@ -78,10 +78,10 @@ function failureOf(error: kvrpcpb.KeyError, regionId: RegionId): Error {
   if (error.abort !== '') return keyFailure(keyErrorFromProto(error));
   const reason =
     error.locked === undefined ? error.retryable || keyErrorFromProto(error).kind : 'a lock is still being written';
-  return notAnswered(reason, regionId);
+  return storeBusyError(reason, regionId);
 }
 
-function notAnswered(reason: string, regionId: RegionId): RegionError {
+function storeBusyError(reason: string, regionId: RegionId): RegionError {
   return new RegionError('server-is-busy', regionId, `the store could not answer: ${reason}`);
 }
 
@@ -322,7 +322,7 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       notifyOnly: false,
     }),
     ({ error }, _args, regionId) => {
-      if (error !== '') throw notAnswered(error, regionId);
+      if (error !== '') throw storeBusyError(error, regionId);
     },
   ),
 };

@@ -3,7 +3,7 @@
 import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
-import { amongNumbers, boxOf, type Form, flooredInteger, NO_ID, type ValuePool } from '../form.ts';
+import { boxOf, type Form, flooredInteger, NO_ID, toNumericOperand, type ValuePool } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { EXACT, isNull, isSameForm, type Term, UNBOUND } from '../terms/term-code.ts';
 import { classesOf, hasClasses, type ValueClasses } from '../value-classes.ts';
@@ -116,7 +116,7 @@ function limbWriter(
 ): (number: number) => boolean {
   const bits = 32 * stored.limbCount;
   return (number) => {
-    const { floor, isExact } = flooredInteger(stored.form, amongNumbers(box(number), type));
+    const { floor, isExact } = flooredInteger(stored.form, toNumericOperand(box(number), type));
     writeLimbs(floor, stored.limbCount, limbs, 0, 1);
     return isExact && floor === (stored.isUnsigned ? BigInt.asUintN(bits, floor) : BigInt.asIntN(bits, floor));
   };
@@ -144,7 +144,7 @@ function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm, type: 
     const box = boxOf(own);
     return (number: number): number => {
       if (form.kind === 'real') return Number(box(number));
-      const { floor, isExact } = flooredInteger(form, amongNumbers(box(number), type));
+      const { floor, isExact } = flooredInteger(form, toNumericOperand(box(number), type));
       return isExact && Math.abs(Number(floor)) <= EXACT ? Number(floor) : NO_MATCH;
     };
   });

@@ -8,7 +8,7 @@ import type { KernelWriter } from '../kernel.ts';
 
 /** The number that a lookup gives for a key that is not in the table, if it may not add it. */
 export const NOT_FOUND = 2 ** 30;
-const FIRST_KEYS = 256;
+const INITIAL_CAPACITY = 256;
 /** Small arrays grow fourfold, which saves copying. Above this they only double, which saves memory. */
 const MANY_KEYS = 1 << 18;
 const MAX_LOAD = 0.625;
@@ -22,12 +22,12 @@ export class HashSlots {
   /** The first slot for a hash is `(hash >>> shift) << 1`, and the next one is `(slot + 2) & mask`. */
   shift = 0;
   mask = 0;
-  #room = 0;
+  #maxEntries = 0;
   readonly #memory: MemoryTracker;
 
   constructor(memory: MemoryTracker) {
     this.#memory = memory;
-    this.#resize(2 * FIRST_KEYS);
+    this.#resize(2 * INITIAL_CAPACITY);
   }
 
   /** Fills an empty slot. This may replace the array, and throws error 1037 if the memory quota is exceeded. */
@@ -35,7 +35,7 @@ export class HashSlots {
     this.slots[slot] = hash;
     this.slots[slot + 1] = number + 1;
     const size = this.slots.length / 2;
-    if (--this.#room === 0) this.#resize(size * (size < MANY_KEYS ? 4 : 2));
+    if (--this.#maxEntries === 0) this.#resize(size * (size < MANY_KEYS ? 4 : 2));
   }
 
   #resize(size: number): void {
@@ -53,8 +53,8 @@ export class HashSlots {
     }
     this.#memory.release(old.byteLength);
     // Small tables are kept emptier, because a collision costs them more than a cache miss.
-    const used = old.length === 0 ? 0 : roomOf(old.length / 2);
-    this.#room = roomOf(size) - used;
+    const used = old.length === 0 ? 0 : maxEntriesOf(old.length / 2);
+    this.#maxEntries = maxEntriesOf(size) - used;
     [this.slots, this.shift, this.mask] = [slots, shift, mask];
   }
 
@@ -65,7 +65,7 @@ export class HashSlots {
   }
 }
 
-function roomOf(size: number): number {
+function maxEntriesOf(size: number): number {
   return size * (size < MANY_KEYS ? MAX_LOAD / 2 : MAX_LOAD);
 }
 
@@ -88,7 +88,7 @@ export class KeyTable {
   #dense: Int32Array = new Int32Array(0);
   /** True while each such key is its own number, which saves the array. */
   #isIdentity = true;
-  #capacity = FIRST_KEYS;
+  #capacity = INITIAL_CAPACITY;
   #hash: HashSlots | undefined;
   readonly #columns: KeyColumn[] = [];
   readonly #memory: MemoryTracker;
@@ -148,7 +148,7 @@ export class KeyTable {
     }
     if (word + 1 >= this.#dense.length) {
       const old = this.#dense;
-      this.#dense = this.directIndex(Math.max(FIRST_KEYS, 2 * (word + 1)));
+      this.#dense = this.directIndex(Math.max(INITIAL_CAPACITY, 2 * (word + 1)));
       this.#dense.set(old);
       this.#memory.release(old.byteLength);
       this.#indexBytes -= old.byteLength;

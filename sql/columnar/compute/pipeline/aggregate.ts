@@ -4,7 +4,7 @@ import { columnOf } from '../../plan-properties.ts';
 import { Groups } from '../group-step.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { columnsIn } from '../wanted-columns.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { filtersBelow, withProbes } from './key-filter.ts';
 
@@ -15,7 +15,7 @@ import { filtersBelow, withProbes } from './key-filter.ts';
 export async function aggregateStream(
   builder: PipelineBuilder,
   plan: PlanOf<'aggregate'>,
-  demand: Demand,
+  demand: StreamRequirements,
 ): Promise<Stream> {
   const { groupBy, aggregates, child } = plan;
   const groups = new Groups(plan, builder.evaluation, builder.memory);

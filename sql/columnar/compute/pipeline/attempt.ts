@@ -15,12 +15,12 @@ import {
   type OperatorFactory,
   withEvaluation,
 } from '../../../execution/executor/execution-context.ts';
-import type { OperatorWatch } from '../../../execution/executor/instrumented-operator.ts';
+import type { OperatorProfiler } from '../../../execution/executor/instrumented-operator.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../../planning/plan/physical-plan.ts';
 import type { TableView } from '../../storage/table-view.ts';
 import { Unsupported } from '../form.ts';
 import type { SpillTarget } from '../spill/spilled-rows.ts';
-import { HeldMemory, isOutOfMemory } from './held-memory.ts';
+import { isOutOfMemory, ScopedMemoryTracker } from './held-memory.ts';
 
 export interface ParallelRun extends Pick<FusedStatement, 'context' | 'watch' | 'factoryOf'> {
   /** Holds the rows that the threads return. */
@@ -39,7 +39,7 @@ export interface Parallelism {
 export interface FusedStatement {
   readonly context: ExecutionContext;
   /** Collects statistics for EXPLAIN ANALYZE. */
-  readonly watch: OperatorWatch | undefined;
+  readonly watch: OperatorProfiler | undefined;
   /** The maximum number of rows in an output batch. */
   readonly batchRows: number;
   /** The memory limit for the loops. The statement's quota also applies. */
@@ -52,7 +52,7 @@ export interface FusedStatement {
 }
 
 /** The largest value of max_error_count. Later warnings are only counted. */
-const MAX_HELD_WARNINGS = 65_535;
+const MAX_DEFERRED_WARNINGS = 65_535;
 
 /** Returns why ordinary operators should take over after this error, or undefined if it ends the statement. */
 export function fallbackReasonOf(error: unknown): string | undefined {
@@ -64,21 +64,21 @@ export class Attempt implements SpillTarget {
   readonly statement: FusedStatement;
   /** The context for everything that the attempt evaluates. */
   readonly context: ExecutionContext;
-  readonly memory: HeldMemory;
+  readonly memory: ScopedMemoryTracker;
   #file: SpillFile | undefined;
   #warnings = 0;
-  #held: (() => void)[] | undefined = [];
+  #deferredWarnings: (() => void)[] | undefined = [];
 
   constructor(statement: FusedStatement) {
     const { context } = statement;
     const defer = (report: () => void): void => {
       this.#warnings++;
-      if (this.#held === undefined) report();
-      else if (this.#held.length < MAX_HELD_WARNINGS) this.#held.push(report);
+      if (this.#deferredWarnings === undefined) report();
+      else if (this.#deferredWarnings.length < MAX_DEFERRED_WARNINGS) this.#deferredWarnings.push(report);
     };
     this.statement = statement;
     this.context = withEvaluation(context, deriveEvaluation(context.evaluation, { defer }));
-    this.memory = new HeldMemory(context.evaluation.memory, statement.loopBytes);
+    this.memory = new ScopedMemoryTracker(context.evaluation.memory, statement.loopBytes);
   }
 
   /** Half of the memory is left for the aggregations above, as it is of the statement's quota. */
@@ -111,8 +111,8 @@ export class Attempt implements SpillTarget {
 
   /** Reports the warnings so far, and later ones at once. */
   commit(): void {
-    const held = this.#held;
-    this.#held = undefined;
+    const held = this.#deferredWarnings;
+    this.#deferredWarnings = undefined;
     if (held === undefined) return;
     for (let n = 0; n < this.#warnings; n++) (held[n] ?? held.at(-1))?.();
   }
@@ -120,7 +120,7 @@ export class Attempt implements SpillTarget {
   /** Closes the attempt, and drops its warnings if the work will be repeated. */
   fail(error: unknown): Promise<void> {
     if (fallbackReasonOf(error) === undefined) this.commit();
-    this.#held = undefined;
+    this.#deferredWarnings = undefined;
     return this.close();
   }
 }

@@ -3,7 +3,7 @@
 import { boundsIn, type ColumnShape, type NumberColumn } from '../number-rows.ts';
 import { type ComputedRows, RowsSource, type Source } from '../source.ts';
 import type { Stream } from '../stream.ts';
-import { atTheirPositions } from '../wanted-columns.ts';
+import { atOriginalPositions } from '../wanted-columns.ts';
 
 export interface ComputedColumn {
   readonly shape: ColumnShape;
@@ -50,5 +50,5 @@ export function storedStream(rows: ComputedRows, storage: Storage): Stream {
 
 /** Returns the stream of the output columns among those of the source. */
 export function outputOf(source: Source, { skipped, wanted, width }: Storage): Stream {
-  return { source, steps: [(_, columns, next) => next(atTheirPositions(columns.slice(skipped), wanted, width))] };
+  return { source, steps: [(_, columns, next) => next(atOriginalPositions(columns.slice(skipped), wanted, width))] };
 }

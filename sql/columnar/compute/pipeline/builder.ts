@@ -9,13 +9,13 @@ import { watchedLoop, watchedStream } from '../loop-statistics.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';
 import { drive, type Pacing, type Sink, type Stream, streamOf } from '../stream.ts';
-import type { WantedColumns } from '../wanted-columns.ts';
+import type { RequiredColumns } from '../wanted-columns.ts';
 import type { Extreme } from '../zone-map-filter.ts';
 import type { Attempt, FusedStatement } from './attempt.ts';
 import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
 import { fallbackOf, noteFallback } from './fallback.ts';
 import { type FusedPlan, isFused } from './fusable.ts';
-import { HeldMemory } from './held-memory.ts';
+import { ScopedMemoryTracker } from './held-memory.ts';
 import type { KeyFilter } from './key-filter.ts';
 import { encodeRows } from './operator-rows.ts';
 
@@ -28,9 +28,9 @@ export interface Cutoff {
 }
 
 /** What the operators above a plan need from it. */
-export interface Demand {
+export interface StreamRequirements {
   /** The output columns that are read. The others may be pruned. */
-  readonly wanted?: WantedColumns;
+  readonly wanted?: RequiredColumns;
   /** The conditions that are applied to the output next. */
   readonly conditions?: readonly Expression[];
   readonly filters?: readonly KeyFilter[];
@@ -48,7 +48,11 @@ export interface FusedRun extends FusedStatement {
   readonly root: PhysicalPlan;
   readonly attempt: Attempt;
   /** Builds the stream of the plan's top operator, which asks the builder for those of its inputs. */
-  readonly operatorStream: (builder: PipelineBuilder, plan: FusedPlan, demand: Demand) => Promise<Stream> | Stream;
+  readonly operatorStream: (
+    builder: PipelineBuilder,
+    plan: FusedPlan,
+    demand: StreamRequirements,
+  ) => Promise<Stream> | Stream;
 }
 
 /** A runtime filter counts as selective if it has fewer keys than this share of the rows that it filters. */
@@ -86,7 +90,7 @@ export class PipelineBuilder {
     };
   }
 
-  async stream(plan: PhysicalPlan, demand: Demand = {}): Promise<Stream> {
+  async stream(plan: PhysicalPlan, demand: StreamRequirements = {}): Promise<Stream> {
     if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#fromOperator(plan);
     try {
       return await this.watched(
@@ -116,7 +120,7 @@ export class PipelineBuilder {
   }
 
   /** Other threads cannot use this one's join tables, so a plan with a selective runtime filter stays here. */
-  async #onThreads(plan: PhysicalPlan, demand: Demand): Promise<Stream | undefined> {
+  async #onThreads(plan: PhysicalPlan, demand: StreamRequirements): Promise<Stream | undefined> {
     const { parallelism } = this.run;
     const isSelective = ({ side }: KeyFilter): boolean =>
       (side.table?.count ?? 0) < plan.estimatedRows * SELECTIVE_SHARE;
@@ -149,7 +153,7 @@ export class PipelineBuilder {
 
   /** Calls `work` with a builder whose memory is released afterwards. */
   async within<T>(work: (builder: PipelineBuilder) => Promise<T>): Promise<T> {
-    const memory = new HeldMemory(this.memory);
+    const memory = new ScopedMemoryTracker(this.memory);
     try {
       return await work(new PipelineBuilder(this.run, memory));
     } finally {

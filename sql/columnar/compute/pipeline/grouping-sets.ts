@@ -24,14 +24,18 @@ import { NULL_TERM, type Term, TermWriter } from '../term.ts';
 import { ranksOf } from '../text/ranks.ts';
 import { allOf, columnsIn } from '../wanted-columns.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import { isFused, type PlanOf } from './fusable.ts';
 import { columnExpression, groupRows } from './grouping.ts';
 import { filtersBelow, filtersPast } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
 /** The output is the input's columns, the keys, and the number of the set. */
-export async function expandStream(builder: PipelineBuilder, plan: PlanOf<'expand'>, demand: Demand): Promise<Stream> {
+export async function expandStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'expand'>,
+  demand: StreamRequirements,
+): Promise<Stream> {
   const { evaluation } = builder;
   const { groups, sets, child } = plan;
   const width = child.columns.length;
@@ -104,7 +108,7 @@ export async function groupingSetsStream(
   builder: PipelineBuilder,
   plan: PlanOf<'aggregate'>,
   expand: PlanOf<'expand'>,
-  demand: Demand,
+  demand: StreamRequirements,
 ): Promise<Stream> {
   const { groups, sets, child } = expand;
   const width = child.columns.length;

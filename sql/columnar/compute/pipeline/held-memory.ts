@@ -10,7 +10,7 @@ export function isOutOfMemory(error: unknown): boolean {
 }
 
 /** Tracks a share of another tracker's memory, so that it can be released all at once. */
-export class HeldMemory implements MemoryTracker {
+export class ScopedMemoryTracker implements MemoryTracker {
   readonly #tracker: MemoryTracker;
   readonly #limitBytes: number;
   #bytes = 0;

@@ -15,21 +15,21 @@ import { copyValues } from '../own-values.ts';
 import type { ComputedRows } from '../source.ts';
 import { SpilledJoinSource } from '../spill/spilled-join.ts';
 import { NO_ROWS, type Stream, withStep } from '../stream.ts';
-import { columnsIn, wantedOfJoin, withColumnsIn } from '../wanted-columns.ts';
+import { columnsIn, requiredJoinColumns, withColumnsIn } from '../wanted-columns.ts';
 import { type BufferedStream, buffered } from './buffered-stream.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import { filtersBelow, filtersPast, type JoinKeys, type KeyFilter, withProbes } from './key-filter.ts';
 
 export async function hashJoinStream(
   builder: PipelineBuilder,
   plan: PhysicalHashJoin,
-  demand: Demand,
+  demand: StreamRequirements,
   original: PhysicalPlan = plan,
 ): Promise<Stream> {
   const { evaluation, memory } = builder;
   const join = withoutDuplicateKeys(plan);
   const { leftKeys, rightKeys, type } = join;
-  const kept = wantedOfJoin(join, demand.wanted);
+  const kept = requiredJoinColumns(join, demand.wanted);
   const leftColumns = new Set([...kept.left, ...columnsIn(leftKeys)]);
   const above = filtersPast(demand.filters ?? [], [...leftKeys, ...rightKeys, ...join.conditions], evaluation);
   const filterOf = (side: JoinKeys, keys: readonly Expression[]): readonly KeyFilter[] =>
@@ -82,7 +82,7 @@ export async function hashJoinStream(
 }
 
 /** The left side is read first if the right side has this many times more rows. */
-const MUCH_LARGER = 8;
+const MIN_SIZE_RATIO = 8;
 
 /**
  * Returns whether to compute the left side first, so that its keys can filter the right side. That costs little if it
@@ -92,8 +92,8 @@ const MUCH_LARGER = 8;
 function readsLeftFirst({ type, left, right, leftKeys, rightKeys, nullSafe }: PhysicalHashJoin): boolean {
   const hasFilter = leftKeys.some((key) => partnerOf(columnOf(key) ?? -1, leftKeys, rightKeys) !== undefined);
   if (type === 'null-aware-anti' || nullSafe.includes(true) || !hasFilter) return false;
-  if (left.kind !== 'scan' && scannedRows(left) * MUCH_LARGER < scannedRows(right)) return true;
-  return type === 'left' && left.estimatedRows * MUCH_LARGER < right.estimatedRows;
+  if (left.kind !== 'scan' && scannedRows(left) * MIN_SIZE_RATIO < scannedRows(right)) return true;
+  return type === 'left' && left.estimatedRows * MIN_SIZE_RATIO < right.estimatedRows;
 }
 
 function scannedRows(plan: PhysicalPlan): number {
@@ -123,7 +123,11 @@ function keysIn(
 const SAME_KEY: Expression = { kind: 'constant', value: 0, type: withNullable(bigintType(), false) };
 
 /** A join without keys is a hash join in which all rows have the same key. */
-export function loopJoinStream(builder: PipelineBuilder, plan: PhysicalLoopJoin, demand: Demand): Promise<Stream> {
+export function loopJoinStream(
+  builder: PipelineBuilder,
+  plan: PhysicalLoopJoin,
+  demand: StreamRequirements,
+): Promise<Stream> {
   const keys = { leftKeys: [SAME_KEY], rightKeys: [{ ...SAME_KEY }], nullSafe: [false] };
   return hashJoinStream(builder, { ...plan, kind: 'hash-join', ...keys }, demand, plan);
 }

@@ -5,7 +5,7 @@
  */
 
 import type { EvaluationContext, Expression } from '../../../../engine/index.ts';
-import { isQuiet } from '../fixed.ts';
+import { raisesNoWarnings } from '../fixed.ts';
 import type { ColumnShape, NumberColumn } from '../number-rows.ts';
 import { type Step, type Stream, withStep } from '../stream.ts';
 
@@ -46,7 +46,9 @@ export function filtersPast(
   expressions: readonly Expression[],
   evaluation: EvaluationContext,
 ): readonly KeyFilter[] {
-  return filters.length > 0 && expressions.every((expression) => isQuiet(expression, evaluation)) ? filters : [];
+  return filters.length > 0 && expressions.every((expression) => raisesNoWarnings(expression, evaluation))
+    ? filters
+    : [];
 }
 
 /** Applies the filters whose keys are all known by probing their tables. This pays before an expensive sink. */

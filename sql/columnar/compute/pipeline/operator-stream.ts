@@ -2,7 +2,7 @@
 
 import type { Stream } from '../stream.ts';
 import { aggregateStream } from './aggregate.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { FusedPlan } from './fusable.ts';
 import { expandStream, groupingSetsStream, mergeableExpand } from './grouping-sets.ts';
 import { hashJoinStream, loopJoinStream } from './join.ts';
@@ -12,7 +12,11 @@ import { sharedStream } from './shared-rows.ts';
 import { limitStream, sortStream, topStream } from './sort.ts';
 import { windowStream } from './window.ts';
 
-export function operatorStream(builder: PipelineBuilder, plan: FusedPlan, demand: Demand): Promise<Stream> | Stream {
+export function operatorStream(
+  builder: PipelineBuilder,
+  plan: FusedPlan,
+  demand: StreamRequirements,
+): Promise<Stream> | Stream {
   switch (plan.kind) {
     case 'scan':
       return scanStream(builder, plan, demand);

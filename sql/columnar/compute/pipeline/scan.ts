@@ -4,17 +4,21 @@ import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engi
 import { columnOf } from '../../plan-properties.ts';
 import type { TableView } from '../../storage/table-view.ts';
 import { type Bound, type ColumnPredicate, columnAt, columnPredicatesOf } from '../column-predicates.ts';
-import { isQuiet } from '../fixed.ts';
+import { raisesNoWarnings } from '../fixed.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';
 import { ColumnSource } from '../source.ts';
 import { filterStep, isLazy, projectStep, type Stream, withStep } from '../stream.ts';
 import { columnsIn, withColumnsIn } from '../wanted-columns.ts';
 import { ZoneMapFilter } from '../zone-map-filter.ts';
-import type { Cutoff, Demand, PipelineBuilder } from './builder.ts';
+import type { Cutoff, PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { filtersBelow, filtersPast } from './key-filter.ts';
 
-export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'scan'>, demand: Demand): Stream {
+export function scanStream(
+  { run, evaluation }: PipelineBuilder,
+  plan: PlanOf<'scan'>,
+  demand: StreamRequirements,
+): Stream {
   const { conditions } = plan;
   const predicates = columnPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], evaluation);
   const view = run.viewOf(plan, run.context.evaluation);
@@ -23,7 +27,9 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
   const zoneMaps = new ZoneMapFilter(
     cutoff && sorted ? [...predicates, ...cutoffPredicates(cutoff, sorted, view)] : predicates,
   );
-  const extremes = conditions.every((condition) => isQuiet(condition, evaluation)) ? demand.extremes : undefined;
+  const extremes = conditions.every((condition) => raisesNoWarnings(condition, evaluation))
+    ? demand.extremes
+    : undefined;
   if (extremes !== undefined) zoneMaps.keepBeyond(extremes, (index) => columnAt(plan, index));
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
@@ -51,7 +57,7 @@ function cutoffPast(
   expressions: readonly Expression[],
   evaluation: EvaluationContext,
 ): Cutoff | undefined {
-  return cutoff && expressions.every((expression) => isQuiet(expression, evaluation)) ? cutoff : undefined;
+  return cutoff && expressions.every((expression) => raisesNoWarnings(expression, evaluation)) ? cutoff : undefined;
 }
 
 /** Zone maps do not show which packs have NULL, which an ascending order needs first. */
@@ -96,7 +102,11 @@ function mostExtremeBlock({ blocks }: TableView, column: ColumnInfo | undefined,
   return best;
 }
 
-export async function filterStream(builder: PipelineBuilder, plan: PlanOf<'filter'>, demand: Demand): Promise<Stream> {
+export async function filterStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'filter'>,
+  demand: StreamRequirements,
+): Promise<Stream> {
   const { conditions } = plan;
   const { evaluation } = builder;
   const wanted = withColumnsIn(demand.wanted, conditions);
@@ -114,7 +124,7 @@ export async function filterStream(builder: PipelineBuilder, plan: PlanOf<'filte
 export async function projectStream(
   builder: PipelineBuilder,
   plan: PlanOf<'project'>,
-  demand: Demand,
+  demand: StreamRequirements,
 ): Promise<Stream> {
   const { expressions } = plan;
   const { evaluation } = builder;

@@ -5,7 +5,7 @@ import { typesOf } from '../../plan-properties.ts';
 import { type Stream, streamOf, withStep } from '../stream.ts';
 import type { Term } from '../term.ts';
 import { allOf } from '../wanted-columns.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { columnExpression, groupRows } from './grouping.ts';
 import { withProbes } from './key-filter.ts';
@@ -16,7 +16,7 @@ const BRANCH = withNullable(bigintType(), false);
 export async function distinctStream(
   builder: PipelineBuilder,
   plan: PlanOf<'distinct'>,
-  { filters = [] }: Demand,
+  { filters = [] }: StreamRequirements,
 ): Promise<Stream> {
   const input = async (inner: PipelineBuilder): Promise<Stream> =>
     withProbes(await inner.stream(plan.child, { filters }), filters);
@@ -27,7 +27,7 @@ export async function distinctStream(
 export async function setOperationStream(
   builder: PipelineBuilder,
   plan: PlanOf<'set-operation'>,
-  demand: Demand,
+  demand: StreamRequirements,
 ): Promise<Stream> {
   const { filters = [] } = demand;
   const { children, operator } = plan;

@@ -2,7 +2,7 @@
 
 import { compileLimit } from '../../../execution/executor/compile-plan.ts';
 import { columnOf } from '../../plan-properties.ts';
-import { isQuiet } from '../fixed.ts';
+import { raisesNoWarnings } from '../fixed.ts';
 import type { NumberRows } from '../number-rows.ts';
 import { copyValues } from '../own-values.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
@@ -15,7 +15,7 @@ import { drive, NO_ROWS, newScope, type Sink, type Stream, withStep } from '../s
 import { type Term, TermWriter } from '../term.ts';
 import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
 import { outputOf, storedStream } from './buffers.ts';
-import type { Cutoff, Demand, PipelineBuilder } from './builder.ts';
+import type { Cutoff, PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { filtersPast } from './key-filter.ts';
 
@@ -28,7 +28,7 @@ const MAX_KEPT_IN_BLOCKS = 256;
 async function keyedStream(
   builder: PipelineBuilder,
   plan: PlanOf<'sort' | 'top-n'>,
-  demand: Demand,
+  demand: StreamRequirements,
   cutoff?: Cutoff,
 ): Promise<Stream & Required<Pick<Stream, 'pendingOrder'>>> {
   const { evaluation } = builder;
@@ -50,7 +50,11 @@ async function keyedStream(
   return { ...keyed, pendingOrder: { keys: [...own, ...(input.pendingOrder?.keys ?? [])], terms: () => terms } };
 }
 
-export async function sortStream(builder: PipelineBuilder, plan: PlanOf<'sort'>, demand: Demand): Promise<Stream> {
+export async function sortStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'sort'>,
+  demand: StreamRequirements,
+): Promise<Stream> {
   // The sort above is stable, so these keys only break its ties.
   if (demand.isSortedAgain === true) return keyedStream(builder, plan, demand);
   const wanted = demand.wanted ?? allOf(plan.columns);
@@ -80,7 +84,11 @@ export async function sortStream(builder: PipelineBuilder, plan: PlanOf<'sort'>,
   return outputOf(runs.merged(), storage);
 }
 
-export async function topStream(builder: PipelineBuilder, plan: PlanOf<'top-n'>, demand: Demand): Promise<Stream> {
+export async function topStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'top-n'>,
+  demand: StreamRequirements,
+): Promise<Stream> {
   const { context } = builder.run;
   const { count, offset } = compileLimit(plan.count, plan.offset)(context);
   const wanted = demand.wanted ?? allOf(plan.columns);
@@ -117,7 +125,8 @@ function cutoffOf(
   { evaluation }: PipelineBuilder,
 ): Cutoff | undefined {
   const column = columnOf(items[0]?.expression);
-  if (column === undefined || !items.every(({ expression }) => isQuiet(expression, evaluation))) return undefined;
+  if (column === undefined || !items.every(({ expression }) => raisesNoWarnings(expression, evaluation)))
+    return undefined;
   return { column, descending: items[0]!.descending, bound };
 }
 
@@ -141,7 +150,11 @@ async function sorted(
 }
 
 /** The input of a LIMIT stops after the call of a loop that delivers the last row. */
-export async function limitStream(builder: PipelineBuilder, plan: PlanOf<'limit'>, demand: Demand): Promise<Stream> {
+export async function limitStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'limit'>,
+  demand: StreamRequirements,
+): Promise<Stream> {
   const { context } = builder.run;
   const { count, offset } = compileLimit(plan.count, plan.offset)(context);
   const wanted = demand.wanted ?? allOf(plan.columns);

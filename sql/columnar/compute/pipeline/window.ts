@@ -9,14 +9,18 @@ import { allOf, columnsIn, keptColumns } from '../wanted-columns.ts';
 import { framesOf, markChanges, rangesBetween } from '../window/frames.ts';
 import { dependsOnPeers, rowArgumentsOf, windowColumn } from '../window/functions.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { filtersBelow, filtersPast } from './key-filter.ts';
 
 /** The memory for each row's partition, peers and frame, and for the scratch arrays of one function. */
 const RANGE_BYTES = 40;
 
-export async function windowStream(builder: PipelineBuilder, plan: PlanOf<'window'>, demand: Demand): Promise<Stream> {
+export async function windowStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'window'>,
+  demand: StreamRequirements,
+): Promise<Stream> {
   const { evaluation, memory } = builder;
   const { child, partitionBy, calls } = plan;
   const width = child.columns.length;

@@ -7,7 +7,7 @@ import type { MemoryTracker } from '../../../../engine/index.ts';
 import { isInOrder, type SortColumn, wordsOf } from './sort-words.ts';
 
 /** Up to this many rows are sorted by insertion. */
-const FEW_ROWS = 40;
+const INSERTION_SORT_ROWS = 40;
 /** The sort offers to yield after this many rows. */
 const SLICE_ROWS = 65_536;
 
@@ -44,7 +44,7 @@ export function* orderOf(
 }
 
 /** Runs a sort without pauses. */
-export function orderNow(keys: readonly SortColumn[], count: number, keep: number, memory: MemoryTracker): Int32Array {
+export function orderSync(keys: readonly SortColumn[], count: number, keep: number, memory: MemoryTracker): Int32Array {
   const steps = orderOf(keys, count, keep, memory);
   for (;;) {
     const step = steps.next();
@@ -68,7 +68,7 @@ function* sortTies(order: Int32Array, ties: readonly number[], items: Items, kee
   for (let r = 0, from = 0, yieldedAt = 0; r < ties.length; r += 2) {
     const start = ties[r]!;
     const to = from + ties[r + 1]! - start;
-    if (to - from <= FEW_ROWS) insertionSort(items, from, to);
+    if (to - from <= INSERTION_SORT_ROWS) insertionSort(items, from, to);
     else yield* radixSort(items, from, to);
     writeBack(order, start, items, from, to, keep, left);
     from = to;

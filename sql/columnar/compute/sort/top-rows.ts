@@ -8,7 +8,7 @@ import type { KernelWriter } from '../kernel.ts';
 import { type ColumnShape, NumberRows } from '../number-rows.ts';
 import type { Term } from '../term.ts';
 import { nullsFirstOrder } from './id-order.ts';
-import { orderNow } from './row-order.ts';
+import { orderSync } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
 /** Returns the sort keys of rows whose first columns are the keys. */
@@ -85,7 +85,7 @@ export class TopRows extends NumberRows {
   }
 
   #cut(): void {
-    const order = orderNow(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep, this.memory);
+    const order = orderSync(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep, this.memory);
     const kept = new Float64Array(order.length);
     for (const column of this.columns) {
       for (let i = 0; i < order.length; i++) kept[i] = column[order[i]!]!;

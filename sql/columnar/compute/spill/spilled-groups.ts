@@ -19,7 +19,7 @@ import { fallbackReasonOf } from '../pipeline/attempt.ts';
 import type { PipelineBuilder } from '../pipeline/builder.ts';
 import type { PlanOf } from '../pipeline/fusable.ts';
 import { aggregationOf, columnExpression } from '../pipeline/grouping.ts';
-import { HeldMemory } from '../pipeline/held-memory.ts';
+import { ScopedMemoryTracker } from '../pipeline/held-memory.ts';
 import { BatchReader, batchesOf, decodeRows } from '../pipeline/operator-rows.ts';
 import { RowsSink } from '../row-writer.ts';
 import { newScope } from '../stream.ts';
@@ -106,7 +106,7 @@ async function* groupsOf(
 ): AsyncGenerator<Batch, void> {
   const { evaluation } = builder;
   const { batchRows } = builder.run;
-  const memory = new HeldMemory(builder.memory);
+  const memory = new ScopedMemoryTracker(builder.memory);
   try {
     const groups = new Groups(plan, evaluation, memory);
     await builder.drain({ source: rows.source, steps: [] }, groups.sink);

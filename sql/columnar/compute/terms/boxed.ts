@@ -110,11 +110,11 @@ export function isMemoized(context: TermContext, expression: Expression): boolea
   return term !== undefined && (tableOf(context, expression) ?? cacheKeyOf(context, expression, term)) !== undefined;
 }
 
-const MAX_REMEMBERED_LENGTH = 255;
+const MAX_MEMOIZED_LENGTH = 255;
 
 /** Returns whether results may be too large to keep one for each value of a column. */
 function isLong({ type: { class: typeClass, length } }: Expression): boolean {
-  return ['string', 'bytes', 'json'].includes(typeClass) && !(length <= MAX_REMEMBERED_LENGTH);
+  return ['string', 'bytes', 'json'].includes(typeClass) && !(length <= MAX_MEMOIZED_LENGTH);
 }
 
 /** Returns code for a number that determines the function's result and is likely to recur soon. */
@@ -153,7 +153,7 @@ function boxed(context: TermContext, expression: Expression, results: Results): 
     const first = context.constant(expression, `${purpose} first`, () => domain.first);
     const call = context.constant(expression, purpose, () => {
       const { evaluation, count } = countWarnings(base);
-      return remembering(functionOf(expression, terms, results, evaluation), count, memory, domain.first);
+      return memoize(functionOf(expression, terms, results, evaluation), count, memory, domain.first);
     });
     const entry = `${context.constant(expression, `${purpose} table`, () => memory)}[${codes} - ${first}]`;
     // One read at the index NaN would slow down all later reads of the loop.
@@ -202,7 +202,7 @@ class ResultCache {
 }
 
 /** Memoizes `compute`. A result that raised a warning is not cached, so that it warns every time. */
-function remembering(
+function memoize(
   compute: (...numbers: number[]) => number,
   countWarned: () => number,
   memory: Uint8Array | Float64Array,

@@ -2,11 +2,11 @@
 
 import type { CallExpression, Datum, Expression } from '../../../../engine/index.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
-import { isFixed } from '../fixed.ts';
-import { amongNumbers, comparableNumber, flooredInteger } from '../form.ts';
+import { isRowIndependent } from '../fixed.ts';
+import { comparableNumber, flooredInteger, toNumericOperand } from '../form.ts';
 import { FALSE, TRUE } from '../text/entry-test.ts';
 import { after, approximation, negated, normalized, sumOf, type Wide, wideOfInteger } from '../wide/limb-code.ts';
-import { alike } from '../wide/wide-calls.ts';
+import { toCommonScale } from '../wide/wide-calls.ts';
 import { boxedTruth } from './boxed.ts';
 import { atMidnight } from './dates.ts';
 import { padded } from './numbers.ts';
@@ -63,7 +63,8 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
     return `(${truth} === ${wanted ? TRUE : FALSE})`;
   }
   const operator = OPERATORS[name]?.[wanted ? 0 : 1];
-  if ((operator === undefined && name !== '<=>') || (isFixed(first) && isFixed(second))) return undefined;
+  if ((operator === undefined && name !== '<=>') || (isRowIndependent(first) && isRowIndependent(second)))
+    return undefined;
   const terms = compared(context, first, second);
   if (terms === undefined) return operator && wideComparison(context, first, second, operator);
   return withValues(context.writer, [terms[0].code, terms[1].code], (x, y) => {
@@ -76,11 +77,11 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
 
 /** Returns both operands in a common numeric form, or undefined if there is none. */
 function compared(context: TermContext, left: Expression, right: Expression): readonly [Term, Term] | undefined {
-  if (isFixed(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
+  if (isRowIndependent(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
   // A memoized function beside a constant is better memoized together with the comparison.
-  const one = isFixed(right) ? context.tryTerm(left) : context.operand(left);
+  const one = isRowIndependent(right) ? context.tryTerm(left) : context.operand(left);
   if (one === undefined || one.form.kind === 'id') return undefined;
-  const other = isFixed(right) ? beside(context, right, one.form) : context.operand(right);
+  const other = isRowIndependent(right) ? comparableConstant(context, right, one.form) : context.operand(right);
   if (other === undefined) return undefined;
   const [a, b] = [inFormOf(one, other), inFormOf(other, one)];
   return a && b && isSameForm(a.form, b.form) ? [a, b] : undefined;
@@ -94,11 +95,11 @@ function inFormOf(term: Term, { form }: Term): Term | undefined {
 }
 
 function comparedValue(context: TermContext, constant: Expression): Datum {
-  return amongNumbers(context.fixedValue(constant), constant.type);
+  return toNumericOperand(context.fixedValue(constant), constant.type);
 }
 
 /** Encodes a constant expression for comparison with numbers of `form`. */
-function beside(context: TermContext, expression: Expression, form: NumberForm): Term | undefined {
+function comparableConstant(context: TermContext, expression: Expression, form: NumberForm): Term | undefined {
   const purpose = `beside ${JSON.stringify(form)}`;
   const number = context.shared(expression, purpose, () => comparableNumber(form, comparedValue(context, expression)));
   if (number === undefined) return undefined;
@@ -112,14 +113,14 @@ function wideComparison(
   operator: string,
 ): string | undefined {
   const { writer } = context;
-  const isMirrored = isFixed(left);
+  const isMirrored = isRowIndependent(left);
   const [value, other] = isMirrored ? [right, left] : [left, right];
   const one = context.tryWide(value);
   if (one === undefined) return undefined;
   let both: readonly [Wide, Wide] | undefined;
   // A constant between two integers is the lower one plus a half.
   let rest = '0';
-  if (isFixed(other)) {
+  if (isRowIndependent(other)) {
     const constant = comparedValue(context, other);
     if (constant === null) return after(one, 'false');
     const { floor, isExact } = flooredInteger(one.form, constant);
@@ -132,7 +133,7 @@ function wideComparison(
     if (!isExact) rest = '0.5';
   } else {
     const second = context.tryWide(other);
-    both = second && alike(writer, one, second);
+    both = second && toCommonScale(writer, one, second);
   }
   if (both === undefined) return undefined;
   const [a, b] = [
@@ -153,7 +154,7 @@ function wideComparison(
 /** Compiles IN over a list of numeric constants. */
 function membership(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
   const [value, ...items] = call.args as [Expression, ...Expression[]];
-  if (isFixed(value) || !items.every(isFixed)) return undefined;
+  if (isRowIndependent(value) || !items.every(isRowIndependent)) return undefined;
   const { effects, writer } = context;
   const term = context.tryTerm(value);
   if (term === undefined || term.form.kind === 'id') {

@@ -86,7 +86,7 @@ export function atMidnight(term: Term, digits: number): Term | undefined {
   return exactTerm(`(${term.code} - ${origin}) * ${day}`, { kind: 'datetime', digits }, term.nullable, bounds);
 }
 
-const OF_THE_DAY: ReadonlySet<string> = new Set(['date', 'year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'dayname', 'monthname', 'to_days', 'last_day', 'week', 'weekofyear', 'yearweek', 'datediff']); // biome-ignore format: a plain list
+const DATE_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['date', 'year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'dayname', 'monthname', 'to_days', 'last_day', 'week', 'weekofyear', 'yearweek', 'datediff']); // biome-ignore format: a plain list
 const [DAY, HOUR, MINUTE] = [86_400, 3600, 60];
 
 /**
@@ -101,7 +101,7 @@ export function periodOf(context: TermContext, expression: Expression): number {
     name === 'date_format' && args[1]?.kind !== 'column' && args[1]?.kind !== 'call'
       ? context.fixedValue(args[1]!)
       : undefined;
-  const own = typeof format === 'string' ? periodOfFormat(format) : OF_THE_DAY.has(name) ? DAY : 0;
+  const own = typeof format === 'string' ? periodOfFormat(format) : DATE_ONLY_FUNCTIONS.has(name) ? DAY : 0;
   return Math.min(DAY, ...args.map((arg, at) => (arg.kind === 'column' && at === 0 ? own : periodOf(context, arg))));
 }
 

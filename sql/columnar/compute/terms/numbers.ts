@@ -10,7 +10,7 @@ import {
   type FieldType,
   quotientScale,
 } from '../../../../engine/index.ts';
-import { isFixed } from '../fixed.ts';
+import { isRowIndependent } from '../fixed.ts';
 import type { Form } from '../form.ts';
 import { after, approximation, LIMB, normalized } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
@@ -223,7 +223,7 @@ function integerDivision(context: TermContext, call: CallExpression): Term | und
 
 /** Compiles the remainder of a wide integer and a small constant, such as `id % 16`. */
 function wideRemainder(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
-  if (name !== '%' || type.class !== 'int' || !isFixed(args[1]!)) return undefined;
+  if (name !== '%' || type.class !== 'int' || !isRowIndependent(args[1]!)) return undefined;
   const [dividend, divisor] = [context.tryWide(args[0]!), context.tryTerm(args[1]!)];
   if (dividend === undefined || divisor?.form.kind !== 'int') return undefined;
   if (!(divisor.least >= 1 && divisor.greatest <= MAX_WIDE_DIVISOR)) return undefined;
@@ -257,7 +257,7 @@ function signed(context: TermContext, { name, args, type }: CallExpression): Ter
 
 function rounding(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
   const term = context.operand(args[0]!);
-  const given = args[1] && (isFixed(args[1]) ? context.tryTerm(args[1]) : undefined);
+  const given = args[1] && (isRowIndependent(args[1]) ? context.tryTerm(args[1]) : undefined);
   const digits =
     args[1] === undefined ? 0 : given?.form.kind === 'int' && given.least === given.greatest ? given.least : Number.NaN;
   if (term === undefined || !(digits >= 0) || given?.nullable === true) return undefined;

@@ -65,7 +65,7 @@ export const NULL_TERM: Term = {
 };
 
 /** A function of one column is memoized in a table if the column has fewer possible values than this. */
-const MAX_REMEMBERED = 1 << 20;
+const MAX_MEMOIZED = 1 << 20;
 
 export function isNull({ code, form, nullable }: Term): string {
   if (!nullable) return 'false';
@@ -75,7 +75,7 @@ export function isNull({ code, form, nullable }: Term): string {
 /** Returns the range of the term's possible numbers, if there are fewer than `limit`. */
 export function domainOf(
   { form, least, greatest }: Term,
-  limit = MAX_REMEMBERED,
+  limit = MAX_MEMOIZED,
 ): { readonly first: number; readonly size: number } | undefined {
   if (form.kind === 'id') {
     const { size } = form.values;
@@ -155,9 +155,9 @@ export function branchesOf({ name, args }: CallExpression): { conditions: Expres
 }
 
 /** The functions whose DECIMAL result is padded or rounded to the declared scale. */
-const PADDING: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'coalesce', 'ifnull', 'round', 'truncate', 'cast as', 'floor', 'ceil', 'ceiling']); // biome-ignore format: a plain list
+const SCALE_PADDING_CALLS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'coalesce', 'ifnull', 'round', 'truncate', 'cast as', 'floor', 'ceil', 'ceiling']); // biome-ignore format: a plain list
 /** The functions whose DECIMAL result has the scale of an argument. */
-const PASSING: ReadonlySet<string> = new Set(['if', 'case', 'nullif', 'coalesce', 'ifnull', 'greatest', 'least', 'abs', 'unary -', 'cast', 'to decimal']); // biome-ignore format: a plain list
+const PASS_THROUGH_CALLS: ReadonlySet<string> = new Set(['if', 'case', 'nullif', 'coalesce', 'ifnull', 'greatest', 'least', 'abs', 'unary -', 'cast', 'to decimal']); // biome-ignore format: a plain list
 
 /**
  * Returns false for a DECIMAL expression whose values may have fewer fraction digits than its type, such as the 0 of
@@ -167,9 +167,9 @@ export function hasAllDigits(expression: Expression): boolean {
   const { type } = expression;
   if (expression.kind !== 'call' || type.class !== 'decimal') return true;
   const scale = computedScaleOf(type);
-  const isPadded = PADDING.has(expression.name);
+  const isPadded = SCALE_PADDING_CALLS.has(expression.name);
   if (isPadded && type.computedScale === undefined) return true;
-  if (!PASSING.has(expression.name)) return isPadded ? expression.args.every(hasAllDigits) : scale === 0;
+  if (!PASS_THROUGH_CALLS.has(expression.name)) return isPadded ? expression.args.every(hasAllDigits) : scale === 0;
   return branchesOf(expression).results.every((result) => {
     const { class: own } = result.type;
     if (own !== 'decimal') return own === 'null' || scale === 0;

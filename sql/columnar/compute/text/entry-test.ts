@@ -14,9 +14,9 @@ export interface EntryCondition {
 }
 
 /** A whole dictionary is evaluated once this share of its entries was asked for in a row. */
-const ASKED_SHARE = 1 / 16;
+const BULK_TEST_RATIO = 1 / 16;
 /** The share that suffices once a dictionary has been evaluated whole, because the next block is likely to be alike. */
-const ASKED_SHARE_AGAIN = 1 / 512;
+const REPEAT_BULK_TEST_RATIO = 1 / 512;
 const NO_RESULTS = new Uint8Array(0);
 
 export class EntryTest {
@@ -26,9 +26,9 @@ export class EntryTest {
   #results = NO_RESULTS;
   #first = 0;
   #askedOf = -1;
-  #asked = 0;
+  #lookupCount = 0;
   /** True if the last dictionary that was asked for has been evaluated whole. */
-  #wasWhole = false;
+  #wasBulkTested = false;
 
   constructor(texts: TextPool, condition: EntryCondition) {
     this.#texts = texts;
@@ -44,13 +44,13 @@ export class EntryTest {
     if (id < 0) return UNKNOWN;
     const run = this.#texts.runOf(id);
     if (run.first !== this.#askedOf) {
-      this.#wasWhole = this.#askedOf < 0 && this.#results.length > 0;
+      this.#wasBulkTested = this.#askedOf < 0 && this.#results.length > 0;
       this.#askedOf = run.first;
-      this.#asked = 0;
+      this.#lookupCount = 0;
     }
-    const share = this.#wasWhole ? ASKED_SHARE_AGAIN : ASKED_SHARE;
+    const share = this.#wasBulkTested ? REPEAT_BULK_TEST_RATIO : BULK_TEST_RATIO;
     // Only a stored dictionary cannot grow during the query.
-    if (++this.#asked < run.count * share || run.stored === undefined) {
+    if (++this.#lookupCount < run.count * share || run.stored === undefined) {
       return this.#condition.test(run, id - run.first);
     }
     const results = new Uint8Array(run.count);

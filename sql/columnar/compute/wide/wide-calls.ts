@@ -69,7 +69,7 @@ function scaleOf({ form }: Wide): number {
 }
 
 /** Brings two numbers to one form, or returns undefined. */
-export function alike(writer: KernelWriter, one: Wide, other: Wide): readonly [Wide, Wide] | undefined {
+export function toCommonScale(writer: KernelWriter, one: Wide, other: Wide): readonly [Wide, Wide] | undefined {
   if (isSameForm(one.form, other.form)) return [one, other];
   const scale = Math.max(scaleOf(one), scaleOf(other));
   const [a, b] = [atScale(writer, one, scale), atScale(writer, other, scale)];
@@ -86,7 +86,7 @@ function arithmetic(context: TermContext, { name, args, type }: CallExpression):
       type.class === 'int' ? left.form : { kind: 'decimal', scale: scaleOf(left) + scaleOf(right) };
     return productOf(writer, left, right, form);
   }
-  const both = alike(writer, left, right);
+  const both = toCommonScale(writer, left, right);
   return both && sumOf(writer, both[0], name === '+' ? both[1] : negated(both[1]));
 }
 

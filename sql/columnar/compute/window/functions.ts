@@ -33,10 +33,10 @@ const RANKING: ReadonlySet<string> = new Set([
   'cume_dist',
   'ntile',
 ]);
-const PICKING: ReadonlySet<string> = new Set(['lag', 'lead', 'first_value', 'last_value', 'nth_value']);
+const VALUE_FUNCTIONS: ReadonlySet<string> = new Set(['lag', 'lead', 'first_value', 'last_value', 'nth_value']);
 
 export function isKnownWindowFunction({ name, args, aggregate }: WindowDescriptor): boolean {
-  if (aggregate === undefined) return RANKING.has(name) || PICKING.has(name);
+  if (aggregate === undefined) return RANKING.has(name) || VALUE_FUNCTIONS.has(name);
   if (aggregate.distinct || args.length > 1) return false;
   const type = args[0]?.type;
   if (name === 'count') return true;
@@ -67,7 +67,7 @@ export function windowColumn(
   const [column, otherwise] = columns;
   if (name === 'count') return numbers(INT, countsOver(column, frames));
   if (column === undefined) throw new Unsupported(`${name} without an argument`);
-  if (PICKING.has(name)) return picked(column, pickedRows(call, rows), otherwise);
+  if (VALUE_FUNCTIONS.has(name)) return picked(column, pickedRows(call, rows), otherwise);
   const { form } = column.shape;
   if (name === 'min' || name === 'max') {
     const ranks =

@@ -11,7 +11,7 @@ const INT32 = 0;
 const UINT32 = 1;
 const UINT8 = 2;
 /** A Uint8Array of zeros with a few ones, stored as their positions. */
-const FEW_FLAGS = 3;
+const SPARSE_FLAGS = 3;
 /** Doubles that are integers after a multiplication by a power of ten, stored as the halves of those integers. */
 const DECIMALS = 4;
 /** Other doubles, stored as the halves of their bits. */
@@ -19,7 +19,7 @@ const DOUBLES = 5;
 const RAW_TEXT = 6;
 const LZ4_TEXT = 7;
 
-const FEW_FLAGS_SHARE = 1 / 8;
+const MAX_SPARSE_DENSITY = 1 / 8;
 /** Text is stored uncompressed unless LZ4 reduces it to this share. */
 const COMPRESSED_SHARE = 0.8;
 const DECIMAL_FACTORS = [1, 10, 100, 1000, 10_000];
@@ -57,8 +57,8 @@ function encodeFlags(writer: WordWriter, flags: Int32Array): void {
     sum += flags[i]!;
     bits |= flags[i]!;
   }
-  const areFew = bits <= 1 && sum <= flags.length * FEW_FLAGS_SHARE;
-  writer.put(areFew ? FEW_FLAGS : UINT8);
+  const areFew = bits <= 1 && sum <= flags.length * MAX_SPARSE_DENSITY;
+  writer.put(areFew ? SPARSE_FLAGS : UINT8);
   if (areFew) encodePositions(writer, flags, 1);
   else encodeIntegers(writer, flags);
 }
@@ -112,7 +112,7 @@ function decodeElements(reader: ChunkReader, length: number): StoredArray {
       return new Uint32Array(reader.copyOf(decodeIntegers(reader, length), 4 * length));
     case UINT8:
       return new Uint8Array(reader.integersAt(decodeIntegers(reader, length), length));
-    case FEW_FLAGS: {
+    case SPARSE_FLAGS: {
       const [gaps, count] = decodeGaps(reader);
       const to = reader.allocate(length);
       reader.bytesAt(to, length).fill(0);

@@ -24,9 +24,9 @@ const SCALED = 5;
 
 const MAX_DEPTH = 3;
 /** Shorter arrays are only packed. */
-const FEW_VALUES = 64;
+const MIN_CASCADE_VALUES = 64;
 /** A cascade is used if its estimated size is at most this share of the packed size. */
-const WORTH_SHARE = 0.6;
+const MAX_CASCADE_SIZE_RATIO = 0.6;
 const MAX_INT32 = 2 ** 31 - 1;
 
 interface Statistics {
@@ -77,7 +77,7 @@ export function encodeIntegers(writer: WordWriter, values: Int32Array, depth = 0
   const statistics = statisticsOf(values);
   const { least, greatest } = statistics;
   const width = widthOf(greatest - least);
-  const mayCascade = values.length >= FEW_VALUES && depth < MAX_DEPTH;
+  const mayCascade = values.length >= MIN_CASCADE_VALUES && depth < MAX_DEPTH;
   if (width === 0) writer.put(CONSTANT, least);
   else if (!mayCascade || !encodeCascade(writer, values, statistics, depth + 1)) {
     writer.put(PACKED, least, width);
@@ -96,7 +96,7 @@ function encodeCascade(writer: WordWriter, values: Int32Array, statistics: Stati
   const zeroBits = least === 0 ? length * widthOf(greatest - leastNonZero) + gapBits(zeros, length) : Infinity;
   const fewest = Math.min(runBits, deltaBits, zeroBits);
   // Restoring zeros touches only their positions, so a smaller saving justifies it.
-  const mostBits = fewest === zeroBits ? packedBits - 2 * length : packedBits * WORTH_SHARE;
+  const mostBits = fewest === zeroBits ? packedBits - 2 * length : packedBits * MAX_CASCADE_SIZE_RATIO;
   if (fewest <= mostBits) {
     if (fewest === zeroBits) encodeZeros(writer, values, depth);
     else if (fewest === runBits) encodeRuns(writer, values, runs, depth);
@@ -104,7 +104,7 @@ function encodeCascade(writer: WordWriter, values: Int32Array, statistics: Stati
     return true;
   }
   const factor = commonFactor(values, least);
-  if (widthOf((greatest - least) / factor) > width * WORTH_SHARE) return false;
+  if (widthOf((greatest - least) / factor) > width * MAX_CASCADE_SIZE_RATIO) return false;
   writer.put(SCALED, least, factor);
   const quotients = new Int32Array(length);
   for (let i = 0; i < length; i++) quotients[i] = (values[i]! - least) / factor;

@@ -17,7 +17,7 @@ import type { WordWriter } from './word-writer.ts';
 const BLOOM_BITS_PER_KEY = 12;
 const BLOOM_PROBES = 6;
 /** Stands for the length of keys that differ in length. */
-const UNEVEN = 0;
+const VARIABLE_WIDTH = 0;
 
 export interface StoredKeys {
   readonly least: string;
@@ -77,9 +77,9 @@ export function writeKeys(chunks: ChunkWriter, keys: KeyList, isLive: (row: numb
 function encodeKeys(writer: WordWriter, { bytes, ends }: KeyList, from: number, to: number): void {
   const start = ends[from]!;
   const own = ends.subarray(from, to + 1).map((end) => end - start);
-  const size = own.every((end, i) => end === i * own[1]!) ? own[1]! : UNEVEN;
+  const size = own.every((end, i) => end === i * own[1]!) ? own[1]! : VARIABLE_WIDTH;
   writer.put(to - from, size);
-  if (size === UNEVEN) {
+  if (size === VARIABLE_WIDTH) {
     encodeArray(writer, own);
     encodeArray(writer, bytes.subarray(start, ends[to]));
     return;
@@ -99,7 +99,8 @@ function encodeKeys(writer: WordWriter, { bytes, ends }: KeyList, from: number, 
 function decodeKeys(reader: ChunkReader): KeyList {
   const length = reader.next();
   const size = reader.next();
-  if (size === UNEVEN) return new KeyList(length, decodeArray(reader) as Int32Array, decodeArray(reader) as Buffer);
+  if (size === VARIABLE_WIDTH)
+    return new KeyList(length, decodeArray(reader) as Int32Array, decodeArray(reader) as Buffer);
   const bytes = Buffer.allocUnsafeSlow(length * size);
   const view = new DataView(bytes.buffer);
   for (let first = 0; first < size; first += 4) {

@@ -6,13 +6,13 @@
 
 const MIN_MATCH = 4;
 /** Shorter matches save little, and each sequence costs the decoder about as much as 16 bytes do. */
-const WANTED_MATCH = 6;
+const MIN_EMITTED_MATCH = 6;
 const MAX_DISTANCE = 0xffff;
 /** The format ends with at least 5 literals, and no match starts in the last 12 bytes. */
 const LAST_LITERALS = 5;
 const LAST_UNMATCHED = 12;
 /** A length in the token with this value continues in further bytes. */
-const MORE = 15;
+const EXTENDED_LENGTH = 15;
 const MAX_HASH_BITS = 16;
 /** After 2^SKIP_BITS positions without a match, the compressor takes larger steps. */
 const SKIP_BITS = 6;
@@ -39,7 +39,7 @@ export function compress(input: Uint8Array): Uint8Array {
       continue;
     }
     const distance = at - match;
-    let end = at + WANTED_MATCH;
+    let end = at + MIN_EMITTED_MATCH;
     while (end < length - LAST_LITERALS && input[end] === input[end - distance]) end++;
     for (; at > anchor && match > 0 && input[at - 1] === input[match - 1]; match--) at--;
     written = writeLiterals(input, anchor, at, end - at - MIN_MATCH, output, written);
@@ -61,7 +61,7 @@ function writeLiterals(
   output: Uint8Array,
   start: number,
 ): number {
-  output[start] = (Math.min(to - from, MORE) << 4) | Math.min(matchLength, MORE);
+  output[start] = (Math.min(to - from, EXTENDED_LENGTH) << 4) | Math.min(matchLength, EXTENDED_LENGTH);
   let at = writeLength(to - from, output, start + 1);
   for (let i = from; i < to; i++) output[at++] = input[i]!;
   return at;
@@ -69,6 +69,6 @@ function writeLiterals(
 
 function writeLength(length: number, output: Uint8Array, start: number): number {
   let at = start;
-  for (let rest = length - MORE; rest >= 0; rest -= 255) output[at++] = Math.min(rest, 255);
+  for (let rest = length - EXTENDED_LENGTH; rest >= 0; rest -= 255) output[at++] = Math.min(rest, 255);
   return at;
 }

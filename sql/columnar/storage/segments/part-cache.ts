@@ -107,7 +107,7 @@ export class PartCache {
    * have. A thread that stays idle must call this from time to time, so that the others can grow.
    */
   trim(): number {
-    const room = this.#room();
+    const room = this.#capacityBytes();
     if (this.#bytes <= room) return room;
     for (const victim of this.#slots) {
       this.drop(victim);
@@ -117,7 +117,7 @@ export class PartCache {
   }
 
   /** The counters are read without synchronization, because a stale value only delays an eviction. */
-  #room(): number {
+  #capacityBytes(): number {
     const { limitBytes, cacheBytes, kilobytes } = this.budget;
     let resident = 0;
     let others = 0;

@@ -41,14 +41,14 @@ export function fillsRowsDifferently({ statement }: DdlContext, before: TableInf
     const replacesNull = old.type.nullable && !column.type.nullable;
     if (replacesNull && column.type.name === 'timestamp') return true;
     if (replacesNull && !statement.evaluation.sqlMode.strict && /^(json|enum)$/.test(column.type.class)) return true;
-    return !sameStoredFormat(old.type, column.type) && !convertsAlike(old.type, column.type);
+    return !sameStoredFormat(old.type, column.type) && !convertsLikeMysql(old.type, column.type);
   };
   return addedColumns(before, after).some(isAddedDifferently) || keptColumns(before, after).some(isChangedDifferently);
 }
 
-type Family = 'exact' | 'real' | 'text' | 'bytes' | 'member' | 'date' | 'time' | 'json' | 'other';
+type TypeFamily = 'exact' | 'real' | 'text' | 'bytes' | 'member' | 'date' | 'time' | 'json' | 'other';
 
-function familyOf(type: FieldType): Family {
+function familyOf(type: FieldType): TypeFamily {
   if (type.name === 'bit' || type.name === 'year' || type.geometry !== undefined) return 'other';
   switch (type.class) {
     case 'int':
@@ -69,7 +69,7 @@ function familyOf(type: FieldType): Family {
 }
 
 /** The conversions that are known to agree with MySQL's. The `replica` suite checks them with random tables. */
-const ALIKE: Readonly<Record<Family, readonly Family[]>> = {
+const MYSQL_EQUIVALENT_CONVERSIONS: Readonly<Record<TypeFamily, readonly TypeFamily[]>> = {
   exact: ['exact', 'real', 'text'],
   real: ['real', 'exact'],
   text: ['text', 'bytes', 'member', 'json', 'exact'],
@@ -81,8 +81,8 @@ const ALIKE: Readonly<Record<Family, readonly Family[]>> = {
   other: [],
 };
 
-function convertsAlike(from: FieldType, to: FieldType): boolean {
-  return ALIKE[familyOf(from)].includes(familyOf(to));
+function convertsLikeMysql(from: FieldType, to: FieldType): boolean {
+  return MYSQL_EQUIVALENT_CONVERSIONS[familyOf(from)].includes(familyOf(to));
 }
 
 /** Whether new values depend on the session's time zone or on the statement's time, which the replica then has to know. */

@@ -23,7 +23,7 @@ import { policiesOf, policyOf, withPolicy } from '../../../schema/placement/plac
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import { ConstraintNames } from '../constraint-names.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { checkReferences, checkWaitingReferences } from '../reference-check.ts';
+import { checkDanglingReferences, checkReferences } from '../reference-check.ts';
 import { logRecoveredObjects, type RecoveredObjects } from './logged-objects.ts';
 
 export const PROGRAM_PRIVILEGES: Readonly<Record<ProgramKind, string>> = {
@@ -198,7 +198,8 @@ export class Recovery {
     const schema = this.#schema;
     const recovered = new Set<TableId | undefined>(this.#added.map(({ table }) => table.id));
     for (const { database, table } of this.#added) {
-      if (schema.snapshot.referencing(database, table.name).length > 0) checkWaitingReferences(schema, database, table);
+      if (schema.snapshot.referencing(database, table.name).length > 0)
+        checkDanglingReferences(schema, database, table);
       const outward = table.foreignKeys.filter(
         (key) => !recovered.has(schema.table(key.referencedDatabase, key.referencedTable)?.id),
       );

@@ -10,7 +10,7 @@ import { quoteIdentifier } from '../../../../parser/index.ts';
 import { BackedUpSchema, type Selection, select } from '../../../schema/catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
-import { destroyAtOnce } from '../../../schema/catalog/discarded-ranges.ts';
+import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
 import { encodeCounter, parseCounter } from '../../../schema/catalog/id-allocator.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { autoIncrementKey, openCounterKey, rowIdKey, unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
@@ -155,7 +155,7 @@ export class ObjectRestore {
       return await contents.copy(copies);
     } catch (error) {
       // Discarded ranges would keep their space until garbage collection.
-      await destroyAtOnce(
+      await destroyImmediately(
         this.#context.catalog.storage,
         copies.flatMap(({ to }) => tableRanges(to)),
       );

@@ -74,7 +74,7 @@ function asString(json: string): string {
 }
 
 /** The JSON type stores a number as a 64-bit integer or as a double. */
-function jsonHolds(decimal: string): boolean {
+function fitsJsonNumber(decimal: string): boolean {
   if (!decimal.includes('.') && BigInt.asIntN(64, BigInt(decimal)) === BigInt(decimal)) return true;
   const digits = (text: string): string => text.replace(/e.*|\D/g, '').replace(/^0+|0+$/g, '');
   return digits(String(Number(decimal))) === digits(decimal);
@@ -98,7 +98,7 @@ function primitiveConverter(element: SchemaElement, conversion: Conversion): Jso
     if (text === null) return 'null';
     if (typeof text !== 'string') throw new Error(`column ${element.name} has a string that is not UTF-8`);
     if (isNumber) {
-      if (mayRound ? jsonHolds(text) : !text.endsWith('Infinity')) return text;
+      if (mayRound ? fitsJsonNumber(text) : !text.endsWith('Infinity')) return text;
       report('numbers that the JSON type cannot hold exactly became strings');
     }
     return JSON.stringify(text);

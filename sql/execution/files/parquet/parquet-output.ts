@@ -71,10 +71,10 @@ export class ParquetOutput implements FileOutput {
     this.#values = this.#columns.map(() => []);
     this.#rows = 0;
     this.#size = 0;
-    yield this.#taken();
+    yield this.#drainBytes();
   }
 
-  #taken(): Uint8Array {
+  #drainBytes(): Uint8Array {
     const bytes = this.#bytes.getBytes().slice();
     this.#bytes.index = 0;
     return bytes;
@@ -85,6 +85,6 @@ export class ParquetOutput implements FileOutput {
     for (const at of this.#invalidDates)
       this.#warn(sqlErrors.parquetFieldChanged(this.#columns[at]!.element.name, 'invalid dates became NULL'));
     void this.#writer.finish();
-    yield this.#taken();
+    yield this.#drainBytes();
   }
 }

@@ -67,7 +67,7 @@ export class ParquetSource implements RowSource {
 
   /** Throws 1105 if the file is not valid Parquet. */
   static open(name: string, file: RandomAccessFile): Promise<ParquetSource> {
-    return orExplain(
+    return withSqlErrors(
       name,
       async () => new ParquetSource(name, file, await parquetMetadataAsync(bufferOf(file), { geoparquet: false })),
     );
@@ -90,7 +90,7 @@ export class ParquetSource implements RowSource {
 
   /** Returns the column types of a table that can hold the file. */
   async sqlTypes(): Promise<readonly string[]> {
-    const units = await orExplain(this.#name, () => durationUnits(this.#metadata));
+    const units = await withSqlErrors(this.#name, () => durationUnits(this.#metadata));
     return this.#columns.map(({ name, schema }) =>
       isNested(schema) ? 'JSON' : units.has(name) ? 'TIME(6)' : sqlTypeOf(schema.element),
     );
@@ -98,7 +98,7 @@ export class ParquetSource implements RowSource {
 
   /** Sets the types of the columns that receive the fields. Call it once, before `eachRow`. Throws 1235 for unsupported field types. */
   convertFor(targets: readonly (FieldType | undefined)[], zone: TimeZone): Promise<void> {
-    return orExplain(this.#name, async () => {
+    return withSqlErrors(this.#name, async () => {
       const units = targets.some((type) => type?.name === 'time') ? await durationUnits(this.#metadata) : undefined;
       for (const changes of this.#changes.slice(targets.length))
         changes.add('it was left out, because no column receives it');
@@ -123,12 +123,12 @@ export class ParquetSource implements RowSource {
     let firstRow = 0;
     for (const group of this.#metadata.row_groups) {
       const rowCount = Number(group.num_rows);
-      const readers = await orExplain(this.#name, async () => this.#readers(group, firstRow));
+      const readers = await withSqlErrors(this.#name, async () => this.#readers(group, firstRow));
       const step = rowsAtATime(group);
       for (let done = 0; done < rowCount; done += step) {
         const count = Math.min(step, rowCount - done);
         const columns: ArrayLike<unknown>[] = [];
-        for (const read of readers) columns.push(await orExplain(this.#name, () => read(count)));
+        for (const read of readers) columns.push(await withSqlErrors(this.#name, () => read(count)));
         for (let row = 0; row < count; row++) {
           const wait = take({ fields: this.#fields(columns, row), isTooLong: false });
           if (wait !== undefined) await wait;
@@ -160,7 +160,7 @@ export class ParquetSource implements RowSource {
         return value === null || value === undefined ? null : convert(value);
       });
     } catch (error) {
-      throw explained(this.#name, error);
+      throw toSqlError(this.#name, error);
     }
   }
 }
@@ -193,16 +193,16 @@ function rowsAtATime({ num_rows: rows, columns }: RowGroup): number {
 }
 
 /** The library throws errors of any class for a damaged file. */
-function explained(name: string, error: unknown): SqlError {
+function toSqlError(name: string, error: unknown): SqlError {
   return error instanceof SqlError
     ? error
     : sqlErrors.notParquet(name, error instanceof Error ? error.message : String(error));
 }
 
-async function orExplain<T>(name: string, work: () => Promise<T>): Promise<T> {
+async function withSqlErrors<T>(name: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw explained(name, error);
+    throw toSqlError(name, error);
   }
 }

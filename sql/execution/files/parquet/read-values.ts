@@ -68,9 +68,9 @@ export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf
   if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
     return (value) => new Decimal(canonicalInt(unscaled(value)), scale).toString();
   }
-  if (converted === 'DATE') return (value) => moment(BigInt(value as number) * MICROS_PER_DAY, fieldTypes.date());
+  if (converted === 'DATE') return (value) => dateTimeText(BigInt(value as number) * MICROS_PER_DAY, fieldTypes.date());
   if (logical?.type === 'TIMESTAMP' && !logical.isAdjustedToUTC)
-    return (value) => moment(toMicros(value, unit, conversion), DATETIME);
+    return (value) => dateTimeText(toMicros(value, unit, conversion), DATETIME);
   if (logical?.type === 'TIMESTAMP' || converted?.startsWith('TIMESTAMP_') === true) return instants(unit, conversion);
   // The legacy timestamp type of Spark and Impala.
   if (type === 'INT96') return instants('NANOS', conversion);
@@ -81,7 +81,7 @@ export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf
   if (logical?.type === 'UUID') return (value) => (value as Buffer).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
   if (logical?.type === 'FLOAT16') return (value) => floatText(parseFloat16(value as Uint8Array), conversion);
   if (converted === 'INTERVAL' || converted === 'BSON' || logical?.type === 'VARIANT') {
-    throw refused(element, `of type ${logical?.type ?? converted}`);
+    throw unsupportedColumn(element, `of type ${logical?.type ?? converted}`);
   }
   switch (type) {
     case 'BOOLEAN':
@@ -115,18 +115,19 @@ function integers({ type, converted_type: converted, logical_type: logical }: Sc
 /** Converts timestamps that are stored in UTC. A TIMESTAMP column gets them with their offset, because a local time can be ambiguous. */
 function instants(unit: TimeUnit, conversion: Conversion): FieldOf {
   const { zone, target, report } = conversion;
-  if (target?.name === 'timestamp') return (value) => `${moment(toMicros(value, unit, conversion), DATETIME)}+00:00`;
+  if (target?.name === 'timestamp')
+    return (value) => `${dateTimeText(toMicros(value, unit, conversion), DATETIME)}+00:00`;
   const change = `times in UTC were converted to the time zone ${zone.name}`;
   return (value) => {
     const micros = toMicros(value, unit, conversion);
     const offset = zone.offsetSecondsAt(Number(micros));
     if (offset !== 0) report(change);
-    return moment(micros + BigInt(offset) * 1_000_000n, DATETIME);
+    return dateTimeText(micros + BigInt(offset) * 1_000_000n, DATETIME);
   };
 }
 
 /** A date outside MySQL's range becomes a string that no date column accepts. */
-function moment(micros: bigint, type: FieldType): string {
+function dateTimeText(micros: bigint, type: FieldType): string {
   const day = floor(micros, MICROS_PER_DAY);
   const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY, Number(micros - day * MICROS_PER_DAY));
   return date === undefined ? `day ${day} since 1970-01-01` : textFunction(type)(date);
@@ -139,6 +140,6 @@ function unscaled(value: unknown): bigint {
   return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`));
 }
 
-function refused({ name }: SchemaElement, what: string): Error {
+function unsupportedColumn({ name }: SchemaElement, what: string): Error {
   return sqlErrors.notSupportedYet(`column ${name} of the Parquet file, which is ${what}`);
 }

@@ -47,7 +47,7 @@ function formOf(type: FieldType, zone: TimeZone): readonly [Form, ParquetColumn[
     case 'bytes':
       return [{ type: 'BYTE_ARRAY' }, (value) => value];
     case 'datetime':
-      return type.name === 'date' ? days() : moments(type.name === 'timestamp' ? zone : undefined);
+      return type.name === 'date' ? days() : timestamps(type.name === 'timestamp' ? zone : undefined);
     default:
       return [{ type: 'BYTE_ARRAY', converted_type: 'UTF8', logical_type: { type: 'STRING' } }, textFunction(type)];
   }
@@ -85,7 +85,7 @@ function days(): readonly [Form, ParquetColumn['toParquet']] {
 }
 
 /** With `zone`, values are converted to UTC. Without it, they are written as local times. */
-function moments(zone: TimeZone | undefined): readonly [Form, ParquetColumn['toParquet']] {
+function timestamps(zone: TimeZone | undefined): readonly [Form, ParquetColumn['toParquet']] {
   const logical = { type: 'TIMESTAMP', isAdjustedToUTC: zone !== undefined, unit: 'MICROS' } as const;
   const toParquet = (value: Datum): bigint | undefined => {
     const { epochDay, micros } = value as DateTime;

@@ -27,23 +27,23 @@ export interface JoinCondition {
 }
 
 /** With more inputs, the joins with the smallest results are fixed first. The search has 3^n steps. */
-const MAX_COMPARED = 9;
+const MAX_EXHAUSTIVE_INPUTS = 9;
 
 // The costs per row, in about nanoseconds.
 /** Adding a table's row to a hash table. */
-const BUILD = 12;
+const BUILD_COST = 12;
 /** The same for a computed row, which is wider, and whose count is less certain. */
-const BUILD_COMPUTED = 20;
+const COMPUTED_BUILD_COST = 20;
 /** Testing a row against the keys of the build side in the scan. */
-const FILTER = 1;
-const PROBE = 4;
-const OUTPUT = 2;
+const FILTER_COST = 1;
+const PROBE_COST = 4;
+const OUTPUT_COST = 2;
 /** Breaks ties, so that larger tables are joined later. Eager aggregation can then go below them. */
 const EARLY_BUILD = 0.05;
 /** Comparing two rows in a join without an equality. */
-const PAIR = 30;
+const ROW_PAIR_COST = 30;
 /** An estimate that is too low does most harm in such a join, so a tree has as few of them as possible. */
-const NESTED_LOOP = 1e13;
+const NESTED_LOOP_COST = 1e13;
 
 /** The conditions between one set of inputs. */
 interface Edge {
@@ -69,7 +69,7 @@ export function orderColumnarJoins(inputs: readonly JoinInput[], conditions: rea
   let parts = inputs.map(
     ({ plan, type }, i): Part => ({ inputs: bit(i), plan, type, rows: type === 'inner' ? estimateRows(plan) : 1 }),
   );
-  while (parts.length > MAX_COMPARED) parts = withSmallestJoined(parts, edges);
+  while (parts.length > MAX_EXHAUSTIVE_INPUTS) parts = withSmallestJoined(parts, edges);
   return new Search(parts, edges).best().plan;
 }
 
@@ -150,7 +150,7 @@ function withSmallestJoined(parts: readonly Part[], edges: readonly Edge[]): Par
       const between = edgesBetween(edges, left.inputs, right.inputs);
       if (right.type !== 'inner' && between.length === 0) continue;
       const rows = joinedRows(left, right, between);
-      const rank = between.some(({ isEquality }) => isEquality) ? rows : NESTED_LOOP * Math.max(1, rows);
+      const rank = between.some(({ isEquality }) => isEquality) ? rows : NESTED_LOOP_COST * Math.max(1, rows);
       if (best === undefined || rank < best.rank) best = { left, right, rank };
     }
   }
@@ -165,10 +165,10 @@ class Search {
   /** For each set: its rows, the parts that an equality connects it with, and the cost of hashing its rows. */
   readonly #rows: Float64Array;
   readonly #neighbors: Int32Array;
-  readonly #building: Float64Array;
+  readonly #buildCosts: Float64Array;
   /** For each set, the cost and the right side of its best tree. The cost is NaN if it has no tree. */
   readonly #costs: Float64Array;
-  readonly #rights: Int32Array;
+  readonly #bestRightSets: Int32Array;
   /** The set of the subqueries, and by set of one subquery, the parts that it needs. */
   #subqueries = 0;
   readonly #needed = new Map<number, number>();
@@ -179,9 +179,9 @@ class Search {
     const size = 1 << parts.length;
     this.#rows = new Float64Array(size).fill(1);
     this.#neighbors = new Int32Array(size);
-    this.#building = new Float64Array(size);
+    this.#buildCosts = new Float64Array(size);
     this.#costs = new Float64Array(size).fill(Number.NaN);
-    this.#rights = new Int32Array(size);
+    this.#bestRightSets = new Int32Array(size);
     const setOf = (inputs: bigint): number =>
       parts.reduce((set, part, i) => ((part.inputs & inputs) === 0n ? set : set | (1 << i)), 0);
     const open = edges.map((edge) => ({ ...edge, set: setOf(edge.needs) })).filter(({ set }) => !isSingle(set));
@@ -203,7 +203,8 @@ class Search {
       this.#rows[set] = rows;
       this.#neighbors[set] = neighbors;
       const hashed = set === first && part.type !== 'inner' ? estimateRows(part.plan) : rows;
-      this.#building[set] = Math.max(1, hashed) * (set === first && isPipeline(part.plan) ? BUILD : BUILD_COMPUTED);
+      this.#buildCosts[set] =
+        Math.max(1, hashed) * (set === first && isPipeline(part.plan) ? BUILD_COST : COMPUTED_BUILD_COST);
     }
   }
 
@@ -218,7 +219,7 @@ class Search {
         const cost = inputs + this.#joinCost(left, right);
         if (Number.isNaN(cost) || cost >= costs[set]!) continue;
         costs[set] = cost;
-        this.#rights[set] = right;
+        this.#bestRightSets[set] = right;
       }
     }
     return this.#tree(costs.length - 1);
@@ -231,17 +232,19 @@ class Search {
     if (needed !== undefined && (needed & left) !== needed) return Number.NaN;
     const probing = Math.max(1, this.#rows[left]!);
     const output = Math.max(1, this.#rows[left | right]!);
-    const building = this.#building[right]!;
-    if ((this.#neighbors[left]! & right) === 0) return NESTED_LOOP + building + probing * (building / BUILD) * PAIR;
+    const building = this.#buildCosts[right]!;
+    if ((this.#neighbors[left]! & right) === 0)
+      return NESTED_LOOP_COST + building + probing * (building / BUILD_COST) * ROW_PAIR_COST;
     const early = 1 + EARLY_BUILD * (this.#parts.length - sizeOf(left | right));
-    const cost = building * early + probing * FILTER + Math.min(probing, output) * PROBE + output * OUTPUT;
+    const cost =
+      building * early + probing * FILTER_COST + Math.min(probing, output) * PROBE_COST + output * OUTPUT_COST;
     // A semi or anti join hashes its left side if that is much smaller.
-    return needed === undefined ? cost : Math.min(cost, this.#building[left]! + (building / BUILD) * PROBE);
+    return needed === undefined ? cost : Math.min(cost, this.#buildCosts[left]! + (building / BUILD_COST) * PROBE_COST);
   }
 
   #tree(set: number): Part {
     if (isSingle(set)) return this.#parts[31 - Math.clz32(set)] as Part;
-    const right = this.#rights[set]!;
+    const right = this.#bestRightSets[set]!;
     return joinedPart(this.#tree(set ^ right), this.#tree(right), this.#edges);
   }
 }

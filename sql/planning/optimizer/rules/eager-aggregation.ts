@@ -17,7 +17,7 @@ import {
 } from '../../plan/expressions.ts';
 import type { AggregateCall, Aggregation, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../../plan/plan-walk.ts';
-import { readsOnlyColumns } from '../access-path.ts';
+import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 
@@ -27,23 +27,23 @@ const MIN_ROWS = 5000;
 const MAX_SHARE = 0.25;
 /** Aggregates that may read the other side of a join, because repeated rows do not change them. */
 const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max']);
-const SPLIT: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max']);
+const SPLITTABLE_AGGREGATES: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max']);
 
 export function aggregateEagerly(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   const rebuilt = mapChildren(plan, (child) => aggregateEagerly(child, context));
   if (rebuilt.kind !== 'aggregation' || rebuilt.groupBy.length === 0) return rebuilt;
   const input = rebuilt.child.kind === 'expand' ? rebuilt.child.child : rebuilt.child;
-  if (input.kind !== 'join' || !readsOnlyColumns(input) || estimateRows(input) < MIN_ROWS) return rebuilt;
+  if (input.kind !== 'join' || !usesOnlyColumnar(input) || estimateRows(input) < MIN_ROWS) return rebuilt;
   if (!rebuilt.aggregates.every(({ descriptor }) => isSplittable(descriptor))) return rebuilt;
   const groups = [...rebuilt.groupBy, ...(input === rebuilt.child ? [] : expressionsOf(rebuilt.child))];
   if (groups.some(isVolatile) || !groups.some(({ type }) => type.class === 'string')) return rebuilt;
-  const [best] = placesIn(input, groups, rebuilt.aggregates).sort((one, other) => one.groups - other.groups);
+  const [best] = pushdownTargets(input, groups, rebuilt.aggregates).sort((one, other) => one.groups - other.groups);
   return best === undefined || best.groups > estimateRows(input) * MAX_SHARE ? rebuilt : split(rebuilt, best, context);
 }
 
 /** The arguments are computed for rows that the joins drop, so they must not fail for some rows. Exact sums have no order. */
 function isSplittable({ name, distinct, args }: AggregateDescriptor): boolean {
-  return SPLIT.has(name) && !distinct && args.every(isSafe);
+  return SPLITTABLE_AGGREGATES.has(name) && !distinct && args.every(isSafe);
 }
 
 const MAX_PRECISION = 65;
@@ -58,7 +58,7 @@ function isSafe(expression: Expression): boolean {
 }
 
 /** An input of the joins that can be aggregated by `keys`, which are its columns that are read above it. */
-interface Place {
+interface PushdownTarget {
   readonly input: LogicalPlan;
   readonly keys: readonly PlanColumn[];
   readonly groups: number;
@@ -69,7 +69,11 @@ function isComputedIn(own: ReadonlySet<number>, { descriptor }: AggregateCall): 
 }
 
 /** `above` are the expressions above `plan`, apart from the aggregates. */
-function placesIn(plan: LogicalPlan, above: readonly Expression[], calls: readonly AggregateCall[]): Place[] {
+function pushdownTargets(
+  plan: LogicalPlan,
+  above: readonly Expression[],
+  calls: readonly AggregateCall[],
+): PushdownTarget[] {
   if (plan.kind !== 'join' || plan.type !== 'inner') return [];
   const needed = [...above, ...plan.conditions];
   return [plan.left, plan.right].flatMap((input) => {
@@ -78,7 +82,7 @@ function placesIn(plan: LogicalPlan, above: readonly Expression[], calls: readon
     if (others.some(({ name, args }) => !IDEMPOTENT.has(name) || args.some((arg) => touches(arg, own)))) return [];
     const read = new Set(needed.flatMap((expression) => [...columnUids(expression)]));
     const keys = input.columns.filter(({ uid }) => read.has(uid));
-    const deeper = placesIn(input, needed, calls);
+    const deeper = pushdownTargets(input, needed, calls);
     // Equal integers and dates are identical, so a group's key can stand for those of its rows.
     if (keys.length === 0 || keys.some(({ type }) => type.class !== 'int' && type.name !== 'date')) return deeper;
     const groups = estimateRows({ kind: 'distinct', child: input, columns: keys });
@@ -87,7 +91,7 @@ function placesIn(plan: LogicalPlan, above: readonly Expression[], calls: readon
   });
 }
 
-function split(plan: Aggregation, { input, keys }: Place, context: OptimizerContext): Aggregation {
+function split(plan: Aggregation, { input, keys }: PushdownTarget, context: OptimizerContext): Aggregation {
   const own = uidsOf(input.columns);
   const columns = keys.map((key): PlanColumn => ({ ...key, uid: context.nextUid() }));
   const renamed = new Map(keys.map(({ uid }, i) => [uid, columnOf(columns[i] as PlanColumn)]));

@@ -8,8 +8,8 @@ import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, rewrite } from '../../plan/expressions.ts';
 import { type CteDefinition, childrenOf, type LogicalPlan, type PlanColumn } from '../../plan/logical-plan.ts';
 import { project } from '../../plan/plan-builders.ts';
-import { isSteady, mapChildren, mapOwnExpressions, nodesOf } from '../../plan/plan-walk.ts';
-import { readsOnlyColumns } from '../access-path.ts';
+import { isDeterministicPlan, mapChildren, mapOwnExpressions, nodesOf } from '../../plan/plan-walk.ts';
+import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
@@ -34,7 +34,7 @@ function isSimple(plan: LogicalPlan): boolean {
 }
 
 function isWorthCopying({ references, isKept }: CteDefinition, query: LogicalPlan): boolean {
-  if (references < 2 || isKept === true || !isSimple(query) || !readsOnlyColumns(query) || !isSteady(query))
+  if (references < 2 || isKept === true || !isSimple(query) || !usesOnlyColumnar(query) || !isDeterministicPlan(query))
     return false;
   const tables = [...nodesOf(query)].flatMap((node) => (node.kind === 'data-source' ? [node.figures.rows] : []));
   if (tables.length * references > MAX_TABLES) return false;

@@ -12,29 +12,29 @@ import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { memoized } from '../../plan/memoize.ts';
 import { join, keep, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
-import { readsOnlyColumns } from '../access-path.ts';
+import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { lookupCost, readCost } from '../cost.ts';
-import { HASHED_ROW } from '../cost-units.ts';
+import { HASH_BUILD_COST } from '../cost-units.ts';
 import { equiKeys } from '../equi-keys.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { type JoinCondition, type JoinInput, orderColumnarJoins } from './columnar-join-order.ts';
-import { isReorderable, withOpenedInputs } from './open-join-inputs.ts';
+import { isReorderable, withFlattenedInputs } from './open-join-inputs.ts';
 
 /** More inputs than this are ordered greedily. */
-const MAX_COMPARED = 10;
+const MAX_EXHAUSTIVE_INPUTS = 10;
 
 /** Avoiding the scan of a table is not worthwhile if it costs less than this share of the subquery. */
-const NOTABLE_SHARE = 0.25;
+const MIN_SCAN_COST_RATIO = 0.25;
 
 export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   if (!isReorderable(plan)) return mapChildren(plan, reorderJoins);
-  const opened = withOpenedInputs(plan);
+  const opened = withFlattenedInputs(plan);
   if (opened !== undefined) return reorderJoins(opened);
   const group = new Group();
   group.take(plan);
-  const joined = select(readsOnlyColumns(plan) ? group.columnar() : group.ordered(), group.left);
+  const joined = select(usesOnlyColumnar(plan) ? group.columnar() : group.ordered(), group.left);
   return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
 }
 
@@ -80,7 +80,7 @@ class Group {
     };
     for (const { type, right, conditions } of this.#filters) {
       const input = reorderJoins(right);
-      const keys = type === 'semi' ? this.#eachKeyOnce(input, conditions) : undefined;
+      const keys = type === 'semi' ? this.#distinctOnJoinKeys(input, conditions) : undefined;
       if (keys !== undefined) {
         addColumns(keys.columns, this.inputs.length);
         this.inputs.push({ plan: keys, type: 'inner', conditions: [], needs: 0n });
@@ -100,7 +100,7 @@ class Group {
    * Returns a semi join's subquery if it is unique on the join key, or its distinct keys if looking them up is
    * worthwhile.
    */
-  #eachKeyOnce(subquery: LogicalPlan, conditions: readonly Expression[]): LogicalPlan | undefined {
+  #distinctOnJoinKeys(subquery: LogicalPlan, conditions: readonly Expression[]): LogicalPlan | undefined {
     if (hasOneRowPerKey(subquery, conditions)) return subquery;
     for (const { plan: table, type } of this.inputs) {
       const { left: keys, others } = equiKeys(join('inner', subquery, table, conditions));
@@ -113,10 +113,10 @@ class Group {
       );
       const distinct: LogicalPlan = { kind: 'distinct', child, columns: child.columns };
       const lookup = findLookup(join('inner', distinct, table, conditions));
-      if (lookup === undefined || readCost(table) < readCost(distinct) * NOTABLE_SHARE) continue;
+      if (lookup === undefined || readCost(table) < readCost(distinct) * MIN_SCAN_COST_RATIO) continue;
       // Without an index into the subquery, the semi join reads all of it too.
       const isReadAnyway = !Number.isFinite(lookupCost(join('semi', table, subquery, conditions), 1));
-      const reading = isReadAnyway ? estimateRows(subquery) * HASHED_ROW : readCost(distinct);
+      const reading = isReadAnyway ? estimateRows(subquery) * HASH_BUILD_COST : readCost(distinct);
       if (reading + lookup.cost < readCost(table) / 2) return distinct;
     }
     return undefined;
@@ -141,7 +141,7 @@ class Group {
   }
 
   ordered(): LogicalPlan {
-    return this.inputs.length > MAX_COMPARED ? this.#greedy() : this.#best();
+    return this.inputs.length > MAX_EXHAUSTIVE_INPUTS ? this.#greedy() : this.#best();
   }
 
   /** Finds the cheapest order by dynamic programming over the sets of inputs. */

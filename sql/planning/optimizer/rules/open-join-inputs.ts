@@ -23,8 +23,8 @@ export function isReorderable(plan: LogicalPlan): plan is Join {
 }
 
 /** Returns an equivalent plan in which the group has more inputs, or undefined if there is no input to open. */
-export function withOpenedInputs(group: Join): LogicalPlan | undefined {
-  const opener = new Opener(group);
+export function withFlattenedInputs(group: Join): LogicalPlan | undefined {
+  const opener = new JoinFlattener(group);
   const opened = opener.open(group, []);
   if (opener.moved.length === 0) return undefined;
   return keep(
@@ -38,7 +38,7 @@ function containsJoin(plan: LogicalPlan): boolean {
   return plan.kind === 'join' && !plan.straight;
 }
 
-class Opener {
+class JoinFlattener {
   /** The operators that go above the group, innermost first. */
   readonly moved: ((rows: LogicalPlan) => LogicalPlan)[] = [];
   readonly #group: Join;

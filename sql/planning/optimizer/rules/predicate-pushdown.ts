@@ -28,7 +28,7 @@ import type {
 import { rejectsNull } from '../../plan/null-rejection.ts';
 import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
-import { readsOnlyColumns } from '../access-path.ts';
+import { usesOnlyColumnar } from '../access-path.ts';
 import { mayRejectAll } from './constant-conditions.ts';
 import { comparisonsOfEqual, contradictionOf } from './equal-values.ts';
 import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
@@ -179,8 +179,8 @@ function pushIntoInner(plan: Join, conditions: readonly Expression[]): LogicalPl
       withoutRejectedNulls(input, between),
       own.flatMap((condition) => withoutNullKeys(condition, between)),
     );
-  const ofLeft = [...toLeft, ...carriedOver(toRight, between, plan.left, toLeft)];
-  const ofRight = [...toRight, ...carriedOver(toLeft, between, plan.right, toRight)];
+  const ofLeft = [...toLeft, ...transitiveConditions(toRight, between, plan.left, toLeft)];
+  const ofRight = [...toRight, ...transitiveConditions(toLeft, between, plan.right, toRight)];
   const joined = join('inner', side(plan.left, ofLeft), side(plan.right, ofRight), between, plan.straight);
   return select(joined, above);
 }
@@ -220,7 +220,7 @@ function pushIntoLeft(plan: Join, conditions: readonly Expression[]): LogicalPla
     plan.conditions.flatMap((condition) => conjuncts(condition)),
     (condition) => !isVolatile(condition) && !touches(condition, left),
   );
-  const ofRight = [...toRight, ...carriedOver(toLeft, on, plan.right, toRight)];
+  const ofRight = [...toRight, ...transitiveConditions(toLeft, on, plan.right, toRight)];
   return select(join('left', push(plan.left, toLeft), push(plan.right, ofRight), on), above);
 }
 
@@ -228,7 +228,7 @@ function pushIntoLeft(plan: Join, conditions: readonly Expression[]): LogicalPla
  * Returns what the `filters` of one side of a join imply for the equal columns of the other side, `target`, beyond its
  * `known` filters. The row store needs none of this, because it can look up the matches in `target` by their keys.
  */
-function carriedOver(
+function transitiveConditions(
   filters: readonly Expression[],
   between: readonly Expression[],
   target: LogicalPlan,
@@ -241,7 +241,7 @@ function carriedOver(
     if (one?.kind !== 'column' || other?.kind !== 'column' || own.has(one.index) === own.has(other.index)) return [];
     return own.has(one.index) ? comparisonsOfEqual(filters, other, one) : comparisonsOfEqual(filters, one, other);
   });
-  if (carried.length === 0 || !readsOnlyColumns(target) || hasSideEffects(target)) return [];
+  if (carried.length === 0 || !usesOnlyColumnar(target) || hasSideEffects(target)) return [];
   return carried.filter((condition) => !known.some((other) => sameExpression(other, condition)));
 }
 

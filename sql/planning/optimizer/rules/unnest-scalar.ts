@@ -13,10 +13,10 @@ import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Aggregation, Apply, LogicalPlan, PlanColumn, Projection } from '../../plan/logical-plan.ts';
 import { join, project, select } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren, refersTo } from '../../plan/plan-walk.ts';
-import { readsAnyColumns, readsOnlyColumns } from '../access-path.ts';
+import { usesAnyColumnar, usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
-import { RUN_COST } from '../cost-units.ts';
+import { SUBPLAN_START_COST } from '../cost-units.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { decorrelate, findUse, stripForExists } from './decorrelate.ts';
@@ -32,29 +32,29 @@ export function unnestScalars(
   const rebuilt = mapChildren(plan, (child) => unnestScalars(child, context, next));
   if (rebuilt.kind !== 'apply' || hasSideEffects(rebuilt.right)) return rebuilt;
   const groups = rebuilt.mode.kind === 'scalar' ? unnestAggregate(rebuilt, context) : undefined;
-  if (groups !== undefined && asksForKeys(groups)) return groups;
+  if (groups !== undefined && canUseIndexLookups(groups)) return groups;
   const plain = groups ?? unnestRow(rebuilt, context) ?? unnestExists(rebuilt, conditions, context);
-  return plain === undefined || isBetterRun(rebuilt, conditions) ? rebuilt : plain;
+  return plain === undefined || isApplyCheaper(rebuilt, conditions) ? rebuilt : plain;
 }
 
 /** Returns whether the needed groups can be fetched by batched index lookups. */
-function asksForKeys({ child }: Projection): boolean {
+function canUseIndexLookups({ child }: Projection): boolean {
   return child.kind === 'join' && findLookup(child) !== undefined;
 }
 
 /** The cost of reading and hashing all rows, as a multiple of the cost of reading them. */
-const GROUPING = 2;
+const GROUPING_COST_FACTOR = 2;
 
 /** Returns whether running the subquery per row is cheaper, because there are few outer rows and an index serves it. */
-function isBetterRun(apply: Apply, conditions: readonly Expression[]): boolean {
+function isApplyCheaper(apply: Apply, conditions: readonly Expression[]): boolean {
   // A columnar replica has no indexes for fetching a few rows.
-  if (readsAnyColumns(apply.right) || readsOnlyColumns(apply.right)) return false;
+  if (usesAnyColumnar(apply.right) || usesOnlyColumnar(apply.right)) return false;
   const left = uidsOf(apply.left.columns);
   const before = conditions.filter((condition) => coveredBy(condition, left));
   const asking = estimateRows(decorrelate(pushDownPredicates(select(apply.left, before))));
-  const perRow = RUN_COST + readCost(pushDownPredicates(apply.right));
+  const perRow = SUBPLAN_START_COST + readCost(pushDownPredicates(apply.right));
   const whole = readCost(pushDownPredicates(withoutConditions(apply.right, (condition) => touches(condition, left))));
-  return asking * perRow < whole * GROUPING;
+  return asking * perRow < whole * GROUPING_COST_FACTOR;
 }
 
 function withoutConditions(plan: LogicalPlan, isLeftOut: (condition: Expression) => boolean): LogicalPlan {

@@ -14,7 +14,7 @@ import type { ResultCharset } from './result-charset.ts';
 import type { ValueWriter } from './text-row.ts';
 
 export class Cursor {
-  readonly #held: SpillableRowBuffer;
+  readonly #rowBuffer: SpillableRowBuffer;
   readonly #reader: Operator;
   readonly #writers: readonly ValueWriter[];
   #batch: Batch | null = null;
@@ -26,7 +26,7 @@ export class Cursor {
   exhausted = false;
 
   constructor(held: SpillableRowBuffer, writers: readonly ValueWriter[]) {
-    this.#held = held;
+    this.#rowBuffer = held;
     this.#reader = held.reader();
     this.#writers = writers;
   }
@@ -51,7 +51,7 @@ export class Cursor {
   }
 
   close(): ValueOrPromise<void> {
-    return this.#held.close();
+    return this.#rowBuffer.close();
   }
 }
 
@@ -59,7 +59,7 @@ export class Cursor {
 export class CursorWriter implements ResultWriter {
   readonly #charset: ResultCharset | undefined;
   readonly #session: Pick<SqlSession, 'holdRows'>;
-  #held: SpillableRowBuffer | undefined;
+  #rowBuffer: SpillableRowBuffer | undefined;
   #writers: readonly ValueWriter[] = [];
   okResult: OkResult | undefined;
   resultColumns: readonly ResultColumn[] | undefined;
@@ -77,11 +77,11 @@ export class CursorWriter implements ResultWriter {
   columns(columns: readonly ResultColumn[]): void {
     this.resultColumns = columns;
     this.#writers = encodedColumns(columns, this.#charset).binaryWriters;
-    this.#held = this.#session.holdRows(columns.map((column) => column.type));
+    this.#rowBuffer = this.#session.holdRows(columns.map((column) => column.type));
   }
 
   rows(batch: Batch): ValueOrPromise<void> {
-    return this.#held?.append(batch);
+    return this.#rowBuffer?.append(batch);
   }
 
   end(warnings: number): void {
@@ -90,11 +90,11 @@ export class CursorWriter implements ResultWriter {
 
   /** Returns the cursor, or undefined if the statement returned no result set. */
   finish(): Cursor | undefined {
-    return this.#held && new Cursor(this.#held, this.#writers);
+    return this.#rowBuffer && new Cursor(this.#rowBuffer, this.#writers);
   }
 
   /** Releases the rows after the statement has failed. */
   abandon(): ValueOrPromise<void> {
-    return this.#held?.close();
+    return this.#rowBuffer?.close();
   }
 }

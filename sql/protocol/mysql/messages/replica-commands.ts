@@ -19,7 +19,7 @@ const CREDENTIALS = [
   { limit: MAX_REPLICA_PASSWORD_BYTES, problem: "Failed to register replica; too long 'report-password'" },
 ];
 
-function reported(reader: PayloadReader, limit: number, problem: string): string {
+function readReportField(reader: PayloadReader, limit: number, problem: string): string {
   const length = reader.u8();
   if (length > reader.remaining || length >= limit) throw sqlErrors.unknownError(problem);
   return reader.bytes(length).toString();
@@ -29,8 +29,8 @@ function reported(reader: PayloadReader, limit: number, problem: string): string
 export function readRegistration(payload: Buffer): ReplicaRegistration {
   const reader = new PayloadReader(payload, 1);
   const serverId = reader.u32();
-  const host = reported(reader, MAX_REPLICA_HOST_BYTES, "Failed to register replica: too long 'report-host'");
-  for (const { limit, problem } of CREDENTIALS) reported(reader, limit, problem);
+  const host = readReportField(reader, MAX_REPLICA_HOST_BYTES, "Failed to register replica: too long 'report-host'");
+  for (const { limit, problem } of CREDENTIALS) readReportField(reader, limit, problem);
   if (reader.remaining < 10) throw sqlErrors.unknownError('Wrong parameters when registering replica');
   return { serverId, host, port: reader.u16() };
 }
@@ -48,17 +48,23 @@ export function readDumpCommand(payload: Buffer): DumpCommand {
     const position = reader.u32();
     const flags = reader.u16();
     const serverId = reader.u32();
-    return { serverId, file: fileName(reader.rest()), position, gtids: undefined, waits: waits(flags, serverId) };
+    return {
+      serverId,
+      file: fileName(reader.rest()),
+      position,
+      gtids: undefined,
+      waits: isBlockingDump(flags, serverId),
+    };
   }
   const flags = reader.u16();
   const serverId = reader.u32();
   const file = fileName(reader.bytes(reader.u32()));
   const position = Number(reader.u64());
   const gtids = readGtids(reader.bytes(reader.u32()));
-  return { serverId, file, position, gtids, waits: waits(flags, serverId) };
+  return { serverId, file, position, gtids, waits: isBlockingDump(flags, serverId) };
 }
 
-function waits(flags: number, serverId: number): boolean {
+function isBlockingDump(flags: number, serverId: number): boolean {
   return serverId !== 0 && (flags & ENDS_AT_LOG_END) === 0;
 }
 

@@ -18,13 +18,13 @@ export interface ResultCharset {
 const BINARY: ResultCharset = { name: 'binary', collationId: BINARY_COLLATION_ID, maxBytes: 1, encode: undefined };
 
 /** One object per character set and collation, because encoded columns are cached by its identity. */
-const known = new Map<string, Map<number | undefined, ResultCharset>>();
+const charsetCache = new Map<string, Map<number | undefined, ResultCharset>>();
 
 /** Undefined for NULL: each column is sent, and described, in its own character set. */
 export function resultCharsetOf(value: Datum, collationId: number | undefined): ResultCharset | undefined {
   if (typeof value !== 'string') return undefined;
   if (value === 'binary') return BINARY;
-  const cached = known.get(value)?.get(collationId);
+  const cached = charsetCache.get(value)?.get(collationId);
   if (cached !== undefined) return cached;
   const charset = findCharset(value);
   if (charset === undefined) return undefined;
@@ -34,8 +34,8 @@ export function resultCharsetOf(value: Datum, collationId: number | undefined): 
     maxBytes: charset.maxBytes,
     encode: encoderOf(charset),
   };
-  const ofCharset = known.get(value) ?? new Map<number | undefined, ResultCharset>();
-  known.set(value, ofCharset.set(collationId, result));
+  const ofCharset = charsetCache.get(value) ?? new Map<number | undefined, ResultCharset>();
+  charsetCache.set(value, ofCharset.set(collationId, result));
   return result;
 }
 

@@ -6,7 +6,7 @@
  * and then write to `buffer` at `position` directly. Any call that grows the buffer may change both fields.
  */
 
-import { utf8Room, writeUtf8 } from '../../../../base/index.ts';
+import { maxUtf8Bytes, writeUtf8 } from '../../../../base/index.ts';
 import {
   MAX_FRAME_PAYLOAD,
   POOLED_BUFFER_BYTES,
@@ -230,7 +230,7 @@ export class PacketBuffer {
 
   /** Text as UTF-8 without a length. */
   text(text: string): void {
-    this.ensure(utf8Room(text));
+    this.ensure(maxUtf8Bytes(text));
     this.position += this.buffer.write(text, this.position, 'utf8');
   }
 
@@ -258,7 +258,7 @@ export class PacketBuffer {
       this.#lenencShortText(text, length);
       return;
     }
-    this.ensure(utf8Room(text) + 9);
+    this.ensure(maxUtf8Bytes(text) + 9);
     // Most text has one byte per character, so write it at the likely offset and move it only if the length prefix
     // differs.
     const start = this.position + lenencBytesOf(length);

@@ -48,7 +48,7 @@ import {
   withPasswordRemembered,
 } from './account-passwords.ts';
 import { checkDefinerUse } from './definer-accounts.ts';
-import { answerPasswords, withRandomPasswords } from './random-passwords.ts';
+import { sendPasswords, withRandomPasswords } from './random-passwords.ts';
 
 export const ACCOUNT_COMMANDS = {
   'create-user': runAccountStatement,
@@ -90,7 +90,7 @@ async function runAccountStatement(
   const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
   const reported = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
   if (reported.length === 0) session.ok(answer);
-  else answerPasswords(session, reported, answer);
+  else sendPasswords(session, reported, answer);
 }
 
 async function changeAccounts(

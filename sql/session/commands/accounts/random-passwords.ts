@@ -3,13 +3,13 @@
 import { fieldTypes } from '../../../../engine/index.ts';
 import type { AccountName, SetRole, UserSpecification } from '../../../../parser/index.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { answerRows, resultColumn, textColumn } from '../rows.ts';
+import { resultColumn, sendRows, textColumn } from '../rows.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 import { randomPassword } from './account-passwords.ts';
 
 type Change = Exclude<AccountStatement, SetRole>;
 
-interface MadePassword {
+interface GeneratedPassword {
   readonly account: AccountName;
   readonly password: string;
 }
@@ -25,8 +25,8 @@ const COLUMNS = [
 export function withRandomPasswords(
   session: Session,
   statement: Change,
-): { readonly complete: Change; readonly made: readonly MadePassword[] } {
-  const made: MadePassword[] = [];
+): { readonly complete: Change; readonly made: readonly GeneratedPassword[] } {
+  const made: GeneratedPassword[] = [];
   const completed = (given: UserSpecification): UserSpecification => {
     if (!given.randomPassword) return given;
     const password = randomPassword(session);
@@ -39,10 +39,10 @@ export function withRandomPasswords(
   return { complete: { ...statement, users: statement.users.map(completed) }, made };
 }
 
-export function answerPasswords(session: Session, made: readonly MadePassword[], answer: Answer): void {
+export function sendPasswords(session: Session, made: readonly GeneratedPassword[], answer: Answer): void {
   const rows = made.map(({ account, password }) => {
     const { user, host } = resolveAccount(session, account);
     return [user, host, password, 1];
   });
-  answerRows(session, COLUMNS, rows, answer);
+  sendRows(session, COLUMNS, rows, answer);
 }

@@ -8,7 +8,7 @@ import { Capability } from '../../../protocol/mysql/wire/constants.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
-import { answerRows, resultColumn } from '../rows.ts';
+import { resultColumn, sendRows } from '../rows.ts';
 import { callProcedure, ProcedureWriter } from './body-host.ts';
 
 /** An OUT parameter bound to a placeholder of a prepared CALL. The client receives these as one row. */
@@ -45,7 +45,7 @@ function answerParameters(session: Session, returned: readonly ReturnedParameter
   const columns = returned.map(({ name, value }) => resultColumn(name, value.type));
   state.answersParameters = true;
   try {
-    answerRows(session, columns, [returned.map(({ value }) => value.value)], { writer, more: true });
+    sendRows(session, columns, [returned.map(({ value }) => value.value)], { writer, more: true });
   } finally {
     state.answersParameters = false;
   }

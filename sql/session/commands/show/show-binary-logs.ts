@@ -8,7 +8,7 @@ import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import type { BinaryLog } from '../../../statement/binary-log.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { addWarning, answerRows, batchOf, resultColumn, textColumn } from '../rows.ts';
+import { addWarning, batchOf, resultColumn, sendRows, textColumn } from '../rows.ts';
 import { showReplicaStatus } from './show-replica-status.ts';
 
 const ROWS_PER_BATCH = 256;
@@ -75,7 +75,7 @@ export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answe
 
 async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', answer: Answer): Promise<void> {
   if (kind === 'slave hosts') addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE HOSTS', 'SHOW REPLICAS'));
-  answerRows(session, COLUMNS[kind], await registered(session), answer);
+  sendRows(session, COLUMNS[kind], await registered(session), answer);
 }
 
 async function showStatus(session: Session, answer: Answer): Promise<void> {
@@ -84,7 +84,7 @@ async function showStatus(session: Session, answer: Answer): Promise<void> {
     status === undefined || status.file === ''
       ? []
       : [[status.file, status.position, '', '', status.executed.toString()]];
-  answerRows(session, STATUS_COLUMNS, rows, answer);
+  sendRows(session, STATUS_COLUMNS, rows, answer);
 }
 
 async function showFiles(session: Session, answer: Answer): Promise<void> {
@@ -92,7 +92,7 @@ async function showFiles(session: Session, answer: Answer): Promise<void> {
   if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
   const files = await binlog.files();
   const rows = files.map(({ name, bytes }) => [name, bytes, 'No']);
-  answerRows(session, LOG_COLUMNS, rows, answer);
+  sendRows(session, LOG_COLUMNS, rows, answer);
 }
 
 /** SHOW BINLOG EVENTS. It streams the events of the named file, or of the first file. */
@@ -103,7 +103,7 @@ async function showEvents(
 ): Promise<void> {
   const { binlog } = session.server;
   if (binlog === undefined || (await binlog.status()).file === '') {
-    answerRows(session, EVENT_COLUMNS, [], answer);
+    sendRows(session, EVENT_COLUMNS, [], answer);
     return;
   }
   const lines = binlog.events({

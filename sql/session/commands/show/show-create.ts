@@ -22,7 +22,7 @@ import type { CreateText } from '../../state/statement-planner.ts';
 import { keyOfAccount, resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
 import { showCreateGroup } from '../resource-groups.ts';
-import { answerRows, definitionColumn, textColumn } from '../rows.ts';
+import { definitionColumn, sendRows, textColumn } from '../rows.ts';
 import { showEngineStatus } from './show-engine-status.ts';
 import { showFixed } from './show-fixed.ts';
 import { showProgram } from './show-programs.ts';
@@ -46,14 +46,14 @@ export function showCreate(session: Session, what: ShowTarget, answer: Answer): 
         throw sqlErrors.cannotUser('SHOW CREATE USER', `'${user}'@'${host}'`);
       });
       const title = `CREATE USER for ${account.user}@${account.host}`;
-      return answerRows(session, [textColumn(title, 1024)], [[createUserText(account)]], answer);
+      return sendRows(session, [textColumn(title, 1024)], [[createUserText(account)]], answer);
     }
     case 'grants': {
       const account = requireAccount(session, what.account, (user, host) => {
         throw sqlErrors.nonexistingGrant(user, host);
       });
       const title = `Grants for ${account.user}@${account.host}`;
-      return answerRows(
+      return sendRows(
         session,
         [textColumn(title, 1024)],
         grantTexts(
@@ -138,7 +138,7 @@ function createTable(
     }
     if (wanted === 'create view') throw sqlErrors.wrongObject(database, table.name.name, 'VIEW');
     const columns = [textColumn('Table', 64), textColumn('Create Table', MAX_TEXT)];
-    answerRows(session, columns, [[table.name.name, asQuoted(session, create.text)]], answer);
+    sendRows(session, columns, [[table.name.name, asQuoted(session, create.text)]], answer);
   };
   return chain(text, send);
 }
@@ -172,11 +172,11 @@ function sendView(session: Session, name: string, create: CreateText & { kind: '
     textColumn('character_set_client', 32),
     textColumn('collation_connection', 64),
   ];
-  answerRows(session, columns, [[name, text, characterSetClient, collationConnection]], answer);
+  sendRows(session, columns, [[name, text, characterSetClient, collationConnection]], answer);
 }
 
 function createDatabase(session: Session, name: string, ifNotExists: boolean, answer: Answer): void {
   const text = session.planner.showCreateDatabase(name, ifNotExists);
   const columns = [textColumn('Database', 64), textColumn('Create Database', 1024)];
-  answerRows(session, columns, [[name, text]], answer);
+  sendRows(session, columns, [[name, text]], answer);
 }

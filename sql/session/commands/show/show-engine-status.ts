@@ -8,7 +8,7 @@ import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lo
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
 import { clusterTransactions } from '../../state/cluster-transactions.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { answerRows, resultColumn, textColumn } from '../rows.ts';
+import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
 type Tables = ReadonlyMap<number, NamedTable>;
 
@@ -29,11 +29,11 @@ export async function showEngineStatus(session: Session, answer: Answer): Promis
     ...heading(`${timeText(nowMs)} INNODB MONITOR OUTPUT`, '='),
     ...(deadlock === undefined ? [] : deadlockLines(deadlock, tables)),
     ...heading('TRANSACTIONS'),
-    ...open.slice(0, MAX_LISTED_TRANSACTIONS).flatMap((report) => openLines(report, nowMs, tables)),
+    ...open.slice(0, MAX_LISTED_TRANSACTIONS).flatMap((report) => openTransactionLines(report, nowMs, tables)),
     ...heading('END OF INNODB MONITOR OUTPUT'),
     '',
   ];
-  answerRows(session, COLUMNS, [['InnoDB', '', lines.join('\n')]], answer);
+  sendRows(session, COLUMNS, [['InnoDB', '', lines.join('\n')]], answer);
 }
 
 function heading(title: string, rule = '-'): string[] {
@@ -63,7 +63,7 @@ function deadlockLines({ atMs, cycle, victim, key, reports }: Deadlock, tables: 
   return [...heading('LATEST DETECTED DEADLOCK'), timeText(atMs), ...members, '', end];
 }
 
-function openLines(report: TransactionReport, nowMs: number, tables: Tables): string[] {
+function openTransactionLines(report: TransactionReport, nowMs: number, tables: Tables): string[] {
   const { id, waitsFor } = report;
   const [first, ...rest] = transactionLines(report, nowMs);
   if (waitsFor === undefined) return [`---${first}`, ...rest];

@@ -9,13 +9,13 @@ import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-nam
 import { PRIVILEGE_ROWS } from '../../../schema/privilege/privilege-rows.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { answerRows, resultColumn, textColumn } from '../rows.ts';
+import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
-function texts(...names: readonly string[]): readonly ResultColumn[] {
+function textColumns(...names: readonly string[]): readonly ResultColumn[] {
   return names.map((name) => textColumn(name, 256));
 }
 
-function numbered(columns: readonly ResultColumn[], ...names: readonly string[]): readonly ResultColumn[] {
+function withNumericColumns(columns: readonly ResultColumn[], ...names: readonly string[]): readonly ResultColumn[] {
   return columns.map((column) =>
     names.includes(column.name) ? resultColumn(column.name, fieldTypes.bigint()) : column,
   );
@@ -32,20 +32,23 @@ const EMPTY: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
   ShowTarget['kind'],
   readonly ResultColumn[]
 >([
-  ['open tables', numbered(texts('Database', 'Table', 'In_use', 'Name_locked'), 'In_use', 'Name_locked')],
+  [
+    'open tables',
+    withNumericColumns(textColumns('Database', 'Table', 'In_use', 'Name_locked'), 'In_use', 'Name_locked'),
+  ],
   [
     'relaylog events',
-    numbered(
-      texts('Log_name', 'Pos', 'Event_type', 'Server_id', 'End_log_pos', 'Info'),
+    withNumericColumns(
+      textColumns('Log_name', 'Pos', 'Event_type', 'Server_id', 'End_log_pos', 'Info'),
       'Pos',
       'Server_id',
       'End_log_pos',
     ),
   ],
-  ['profiles', numbered(texts('Query_ID', 'Duration', 'Query'), 'Query_ID')],
-  ['profile', texts('Status', 'Duration')],
-  ['procedure code', numbered(texts('Pos', 'Instruction'), 'Pos')],
-  ['function code', numbered(texts('Pos', 'Instruction'), 'Pos')],
+  ['profiles', withNumericColumns(textColumns('Query_ID', 'Duration', 'Query'), 'Query_ID')],
+  ['profile', textColumns('Status', 'Duration')],
+  ['procedure code', withNumericColumns(textColumns('Pos', 'Instruction'), 'Pos')],
+  ['function code', withNumericColumns(textColumns('Pos', 'Instruction'), 'Pos')],
 ]);
 
 function privilegeRows({ state }: Session): readonly (readonly string[])[] {
@@ -56,7 +59,7 @@ function privilegeRows({ state }: Session): readonly (readonly string[])[] {
 export function showFixed(session: Session, what: ShowTarget, answer: Answer): void {
   const empty = EMPTY.get(what.kind);
   if (empty !== undefined) {
-    answerRows(session, empty, [], answer);
+    sendRows(session, empty, [], answer);
     return;
   }
   switch (what.kind) {
@@ -73,10 +76,10 @@ export function showFixed(session: Session, what: ShowTarget, answer: Answer): v
       showCount(session, '@@session.error_count', session.state.errorCount, answer);
       return;
     case 'privileges':
-      answerRows(session, texts('Privilege', 'Context', 'Comment'), privilegeRows(session), answer);
+      sendRows(session, textColumns('Privilege', 'Context', 'Comment'), privilegeRows(session), answer);
       return;
     case 'engine':
-      answerRows(session, texts('Type', 'Name', 'Status'), [[what.engine, '', '']], answer);
+      sendRows(session, textColumns('Type', 'Name', 'Status'), [[what.engine, '', '']], answer);
       return;
     default:
       throw sqlErrors.notSupportedYet(`SHOW ${what.kind === 'other' ? what.text : what.kind.toUpperCase()}`);
@@ -94,9 +97,9 @@ function showWarnings(
     .filter(({ level }) => wanted(level))
     .slice(from, limit === undefined ? undefined : from + limit.count)
     .map(({ level, errno, message }): Datum[] => [level, errno, message]);
-  answerRows(session, WARNING_COLUMNS, rows, answer, 0);
+  sendRows(session, WARNING_COLUMNS, rows, answer, 0);
 }
 
 function showCount(session: Session, title: string, count: number, answer: Answer): void {
-  answerRows(session, [resultColumn(title, fieldTypes.bigint({ unsigned: true }))], [[count]], answer, 0);
+  sendRows(session, [resultColumn(title, fieldTypes.bigint({ unsigned: true }))], [[count]], answer, 0);
 }

@@ -13,7 +13,7 @@ import { databaseAt } from '../../../statement/default-database.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import { requestFromPd } from '../placement.ts';
-import { answerShown } from './shown-rows.ts';
+import { sendShowRows } from './shown-rows.ts';
 
 type PlacementTarget =
   | { readonly kind: 'placement' | 'placement labels' }
@@ -38,12 +38,12 @@ export async function showPlacement(
   answer: Answer,
 ): Promise<void> {
   if (what.kind === 'placement labels') {
-    return answerShown(session, ['Key', 'Values'], await labelRows(session), where, answer);
+    return sendShowRows(session, ['Key', 'Values'], await labelRows(session), where, answer);
   }
-  const places = new Places(session, await newestPolicies(session.server.storage));
+  const places = new PlacedObjects(session, await newestPolicies(session.server.storage));
   const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...places.policies()] : [];
   rows.push(...(await places.rows(what)));
-  return answerShown(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
+  return sendShowRows(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
 }
 
 /** Returns the row for the cluster's default rule, which applies to data without a policy. */
@@ -74,7 +74,7 @@ async function labelRows({ server }: Session): Promise<readonly (readonly string
   return listed.sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
 }
 
-interface Place {
+interface PlacedObject {
   readonly target: string;
   readonly policy: string;
   readonly ranges: readonly HexRange[];
@@ -86,7 +86,7 @@ const STATES: Readonly<Record<PlacementState, string>> = {
   pending: 'PENDING',
 };
 
-class Places {
+class PlacedObjects {
   readonly #session: Session;
   readonly #policies: Policies;
 
@@ -108,7 +108,7 @@ class Places {
     });
   }
 
-  #places(what: PlacementTarget): readonly Place[] {
+  #places(what: PlacementTarget): readonly PlacedObject[] {
     const { access, state, planner } = this.#session;
     const databases = [...planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
     switch (what.kind) {
@@ -141,14 +141,18 @@ class Places {
     }
   }
 
-  #ofDatabase(name: string, policy: string | undefined, tables: ReadonlyMap<string, TableInfo>): readonly Place[] {
+  #ofDatabase(
+    name: string,
+    policy: string | undefined,
+    tables: ReadonlyMap<string, TableInfo>,
+  ): readonly PlacedObject[] {
     if (policy === undefined) return [];
     const ranges = [...tables.values()].filter(({ view }) => view === undefined).flatMap(rangesOf);
     return [{ target: `DATABASE ${name}`, policy, ranges }];
   }
 
   /** Returns the table and its partitions, or only the named partition. Throws error 1735. */
-  #ofTable(database: string, table: TableInfo, partition: string | undefined): readonly Place[] {
+  #ofTable(database: string, table: TableInfo, partition: string | undefined): readonly PlacedObject[] {
     const own = policyOf(table);
     const target = `TABLE ${database}.${table.name}`;
     const { partitioning } = table;
@@ -156,7 +160,7 @@ class Places {
       partition === undefined || name.toLowerCase() === partition.toLowerCase();
     const parts = partitioning?.partitions.filter(isWanted) ?? [];
     if (partition !== undefined && parts.length === 0) throw sqlErrors.unknownPartition(partition, table.name);
-    const places = parts.flatMap((part): readonly Place[] => {
+    const places = parts.flatMap((part): readonly PlacedObject[] => {
       const policy = policyOf(part) ?? own;
       if (policy === undefined || partitioning === undefined) return [];
       const only = { ...table, partitioning: { ...partitioning, partitions: [part] } };

@@ -7,7 +7,7 @@ import { readsRoutine, seesRoutine } from '../../../schema/privilege/program-pri
 import { databaseAt } from '../../../statement/default-database.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { answerRows, definitionColumn, resultColumn, textColumn } from '../rows.ts';
+import { definitionColumn, resultColumn, sendRows, textColumn } from '../rows.ts';
 
 const MAX_TEXT = 16_777_215;
 const MICROS = 1_000_000;
@@ -63,7 +63,7 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
       ? [DateTime.fromEpochMicros(created + state.timeZone.offsetSecondsAt(created) * MICROS) ?? null]
       : []),
   ];
-  answerRows(session, columns, [row], answer);
+  sendRows(session, columns, [row], answer);
 }
 
 function tableOf({ planner }: Session, { database, trigger }: ProgramInfo): string | undefined {

@@ -13,11 +13,11 @@ import {
 import { quoteIdentifier, type ShowTarget, type TableName } from '../../../../parser/index.ts';
 import type { RegionStatus } from '../../../../tikv-lite/index.ts';
 import { databaseAt } from '../../../statement/default-database.ts';
-import { shownFigures } from '../../cluster/region-figures.ts';
+import { regionMetrics } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import { askCluster } from '../placement.ts';
-import { answerRows, resultColumn, textColumn } from '../rows.ts';
+import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
 const number = (name: string) => resultColumn(name, fieldTypes.bigint());
 const KEY_LENGTH = 64;
@@ -67,7 +67,7 @@ export async function showTableRegions(
   const regions = [...new Map(found.flat().map((region) => [region.region.regionId, region])).values()];
   const rows = regions.map(rowOf);
   if (where === '') {
-    answerRows(session, COLUMNS, rows, answer);
+    sendRows(session, COLUMNS, rows, answer);
     return;
   }
   const names = COLUMNS.map(({ name }) => quoteIdentifier(name)).join(', ');
@@ -78,7 +78,7 @@ export async function showTableRegions(
 
 function rowOf(status: RegionStatus): readonly Datum[] {
   const { region, leader, keys, statistics } = status;
-  const figures = shownFigures(status);
+  const figures = regionMetrics(status);
   return [
     region.regionId,
     regionKeyText(keys.start),

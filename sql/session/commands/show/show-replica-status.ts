@@ -7,7 +7,7 @@ import { type ChannelStatus, channelStatuses, gtidsOf } from '../../replication/
 import { ruleText } from '../../replication/channels/replication-filter.ts';
 import { withReplicatedChanges } from '../../state/replicated-changes.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { answerRows, resultColumn, textColumn } from '../rows.ts';
+import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
 type Value = (status: ChannelStatus, executed: string) => Datum;
 type Column = readonly [name: string, kind: 'text' | 'number', value: Value];
@@ -132,5 +132,5 @@ export async function showReplicaStatus(
       : resultColumn(shownTitle, fieldTypes.bigint({ unsigned: true }));
   });
   const rows = shown.map((status) => COLUMNS.map(([, , value]) => value(status, executed)));
-  answerRows(session, columns, rows, answer);
+  sendRows(session, columns, rows, answer);
 }

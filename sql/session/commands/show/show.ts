@@ -53,14 +53,14 @@ export function runShow(
   const text = where === '' ? query.text : `SELECT * FROM (${query.text}) AS shown${where}`;
   return what.kind === 'columns' || what.kind === 'index'
     ? describe(session, what.table, text, answer)
-    : chain(readsLog(session, statement, source), () => session.statements.runCachedText(text, answer));
+    : chain(readsBinlog(session, statement, source), () => session.statements.runCachedText(text, answer));
 }
 
 /**
  * Waits for the binlog to catch up, but only if the SHOW VARIABLES statement appears to ask for the executed or purged
  * GTIDs.
  */
-function readsLog(
+function readsBinlog(
   { server, state }: Session,
   { what, start, end }: ShowStatement,
   source: Buffer,
@@ -95,7 +95,7 @@ interface ShowQuery {
 function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefined): ShowQuery | undefined {
   switch (what.kind) {
     case 'databases': {
-      const title = titled('Database', filter);
+      const title = titleWithPattern('Database', filter);
       return {
         firstColumn: title,
         text: `SELECT SCHEMA_NAME AS ${quoteIdentifier(title)} FROM information_schema.SCHEMATA`,
@@ -135,7 +135,7 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
 }
 
 /** As in MySQL, a LIKE pattern becomes part of the column name. */
-function titled(title: string, filter: ShowFilter | undefined): string {
+function titleWithPattern(title: string, filter: ShowFilter | undefined): string {
   return filter?.kind === 'like' ? `${title} (${filter.pattern})` : title;
 }
 
@@ -152,7 +152,7 @@ function tablesQuery(
   filter: ShowFilter | undefined,
 ): ShowQuery {
   const database = requireDatabase(session, what.database?.name);
-  const title = titled(`Tables_in_${database}`, filter);
+  const title = titleWithPattern(`Tables_in_${database}`, filter);
   const type = what.full ? ', TABLE_TYPE AS Table_type' : '';
   return {
     firstColumn: title,

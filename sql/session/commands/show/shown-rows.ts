@@ -5,7 +5,7 @@ import { quoteIdentifier, quoteStringFor } from '../../../../parser/index.ts';
 import type { Answer, Session } from '../../state/session.ts';
 
 /** `where` is the SQL text of the WHERE clause that filters the rows, or empty. */
-export function answerShown(
+export function sendShowRows(
   session: Session,
   titles: readonly string[],
   rows: readonly (readonly string[])[],

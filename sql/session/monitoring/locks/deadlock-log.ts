@@ -46,7 +46,7 @@ export class DeadlockLog {
   latest: Deadlock | undefined;
   readonly #options: DeadlockLogOptions;
   /** When the token bucket will be full again, on the monotonic clock. */
-  #fullAtMs = Number.NEGATIVE_INFINITY;
+  #bucketFullAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: DeadlockLogOptions) {
     this.#options = options;
@@ -58,17 +58,17 @@ export class DeadlockLog {
     const cycle = [...new Set([...waitChain.filter((id) => id !== victim), victim])].map(String);
     const reports = transactionReports(processes.all(), env.clock, { lockBytes: DEADLOCK_LOCK_BYTES, ids: cycle });
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
-    const others = reports.length < cycle.length && this.#mayAsk() ? elsewhere(cycle) : undefined;
+    const others = reports.length < cycle.length && this.#mayRequestReports() ? elsewhere(cycle) : undefined;
     if (others === undefined) return this.#keep(deadlock);
     const answered = within(env.timers, INQUIRY_TIMEOUT_MS, others.catch(recoverWith(() => [])));
     return answered.then((more) => this.#keep({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }
 
-  #mayAsk(): boolean {
+  #mayRequestReports(): boolean {
     const nowMs = this.#options.env.clock.monotonicMs();
-    const fullAtMs = Math.max(this.#fullAtMs, nowMs) + INQUIRY_INTERVAL_MS;
+    const fullAtMs = Math.max(this.#bucketFullAtMs, nowMs) + INQUIRY_INTERVAL_MS;
     if (fullAtMs > nowMs + MAX_INQUIRIES * INQUIRY_INTERVAL_MS) return false;
-    this.#fullAtMs = fullAtMs;
+    this.#bucketFullAtMs = fullAtMs;
     return true;
   }
 

@@ -153,7 +153,7 @@ export class LogFile {
     let left = maxBytes;
     for (const each of paths) {
       if (left <= 0) break;
-      const { text, isCut } = await this.#end(each, left);
+      const { text, isCut } = await this.#readTail(each, left);
       left -= text.length;
       const lines = text.split('\n');
       pieces.unshift(lines.slice(isCut ? 1 : 0).filter((line) => line !== ''));
@@ -173,7 +173,7 @@ export class LogFile {
     });
   }
 
-  async #end(path: string, maxBytes: number): Promise<{ readonly text: string; readonly isCut: boolean }> {
+  async #readTail(path: string, maxBytes: number): Promise<{ readonly text: string; readonly isCut: boolean }> {
     const file = await this.#disk.open(path, { create: false }).catch(reportIfBug);
     if (file === undefined) return { text: '', isCut: false };
     try {

@@ -28,22 +28,24 @@ export interface StatementOrigin {
 /** Returns the selected part of a UTF-8 statement: `text` itself for all of it, or undefined for none. Throws error 13121. */
 export function selectedText(selection: Selection, text: Buffer, origin: StatementOrigin): Buffer | undefined {
   const editor = new ListEditor(text, origin.sqlMode);
-  const cutter = new StatementCutter(selection, editor, origin);
+  const cutter = new StatementTrimmer(selection, editor, origin);
   if (!(cutter.cutObjects() ?? cutter.cutAccounts() ?? true)) return undefined;
   return editor.isEdited ? editor.toBuffer() : text;
 }
 
 /** A name without a database is in that of `owner`. */
-function beside(owner: TableName, name: TableName): TableName {
+function inSameDatabase(owner: TableName, name: TableName): TableName {
   return { ...name, schema: name.schema ?? owner.schema };
 }
 
 function parentsOf(table: TableName, constraints: readonly TableConstraint[]): readonly TableName[] {
-  return constraints.flatMap((each) => (each.kind === 'foreign-key' ? beside(table, each.references.table) : []));
+  return constraints.flatMap((each) =>
+    each.kind === 'foreign-key' ? inSameDatabase(table, each.references.table) : [],
+  );
 }
 
 /** The `cut` methods return whether anything is left of the statement, or undefined if it is not of their kind. */
-class StatementCutter {
+class StatementTrimmer {
   readonly #selection: Selection;
   readonly #editor: ListEditor;
   readonly #origin: StatementOrigin;
@@ -90,7 +92,7 @@ class StatementCutter {
       case 'create-program': {
         const { name, definition } = statement;
         if (definition.kind !== 'trigger') return this.#has(name);
-        return this.#has(beside(definition.table, name)) && this.#has(beside(name, definition.table));
+        return this.#has(inSameDatabase(definition.table, name)) && this.#has(inSameDatabase(name, definition.table));
       }
       case 'alter-program': {
         const { name, changes } = statement;

@@ -6,7 +6,7 @@ import { offsetText } from '../../variables/ttl-settings.ts';
 import type { SourceConnection } from './source-connection.ts';
 
 /** Days in winter, in summer, and between the American and European transitions. Zones are compared on these. */
-const DAYS = ['2024-01-15', '2024-03-20', '2024-07-15', '2024-10-30'];
+const TIME_ZONE_PROBE_DATES = ['2024-01-15', '2024-03-20', '2024-07-15', '2024-10-30'];
 
 /**
  * MySQL knows only an abbreviation of its system zone, so that zone is recognized by its offsets. `systemTimeZone` is
@@ -16,7 +16,7 @@ export async function readSourceDefaults(
   connection: Pick<SourceConnection, 'query'>,
   own: { readonly systemTimeZone: TimeZone; readonly timeZone: string },
 ): Promise<SourceDefaults> {
-  const probes = DAYS.map(
+  const probes = TIME_ZONE_PROBE_DATES.map(
     (day) => `TIMESTAMPDIFF(SECOND, '${day}', CONVERT_TZ('${day} 00:00:00', '+00:00', 'SYSTEM'))`,
   );
   const [lowerCase, timeZone, systemName, ...offsets] = await connection.query(
@@ -24,7 +24,7 @@ export async function readSourceDefaults(
   );
   const systemTimeZone = ['SYSTEM', own.timeZone, offsetText(Number(offsets[0])), systemName ?? ''].find((name) => {
     const zone = name === 'SYSTEM' ? own.systemTimeZone : findTimeZone(name);
-    return DAYS.every(
+    return TIME_ZONE_PROBE_DATES.every(
       (day, i) => zone?.offsetSecondsAt((Date.parse(day) / 1000) * MICROS_PER_SECOND) === Number(offsets[i]),
     );
   });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FlowControl, ProposalSum, pressureOf } from '../../../../tikv-lite/raftstore/flow-control.ts';
-import { MAX_ARRIVED_BYTES, MAX_STALL_MS, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
+import { MAX_RECEIVED_BYTES, MAX_STALL_MS, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
 
 const LIMIT = 1000;
 
@@ -100,7 +100,7 @@ test('a throttled proposal gets the estimated time to drain the backlog as its b
 
 test('appends from other stores are refused above a byte limit, and accepted again after the log write', () => {
   const { flow } = new Host();
-  const entries = [{ type: 'EntryNormal' as const, term: 1, index: 1, data: new Uint8Array(MAX_ARRIVED_BYTES / 4) }];
+  const entries = [{ type: 'EntryNormal' as const, term: 1, index: 1, data: new Uint8Array(MAX_RECEIVED_BYTES / 4) }];
   const append = { type: 'MsgApp' as const, entries };
   for (let i = 0; i < 4; i++) assert.equal(flow.takesEntries(append), true);
   assert.equal(flow.takesEntries(append), false);

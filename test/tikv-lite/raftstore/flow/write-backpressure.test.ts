@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../../base/index.ts';
 import { type KvEngine, MemoryEngine, openStore } from '../../../../tikv-lite/index.ts';
-import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
+import { MAX_BULK_PENDING_BYTES, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
 import { SimulatedWorld } from '../../../simulation/env/index.ts';
 import { bytes, openCluster, read, write } from '../../client/cluster.ts';
 import { put } from '../../kv/engine-conformance.ts';
@@ -16,7 +16,7 @@ async function openBehind() {
   const store = await world.settle(openStore(world.machine('store'), options));
   const region = store.regions[0]!;
   assert.equal(region.untilRoomForMany?.(), undefined);
-  behind.bytes = MAX_ENGINE_PENDING_BYTES_FOR_MANY + 1;
+  behind.bytes = MAX_BULK_PENDING_BYTES + 1;
   const waiter = { isThrough: false };
   void region.untilRoomForMany?.()?.then(() => {
     waiter.isThrough = true;

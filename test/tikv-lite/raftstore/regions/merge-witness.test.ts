@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegionEpoch } from '../../../../pd/index.ts';
-import { hasPassed } from '../../../../tikv-lite/raftstore/merging.ts';
+import { isPastMergeEpoch } from '../../../../tikv-lite/raftstore/merging.ts';
 
 const expected = { confVer: 4, version: 7 };
 /** Stopped, at the version in the table. */
@@ -23,7 +23,7 @@ for (const [what, confVer, version, installedVersion, passed, sourceVersion = 3]
 ] as readonly (readonly [string, number, number, number, boolean, number?])[]) {
   test(`a target that ${what} ${passed ? 'proves' : 'does not prove'} that the merge can no longer commit`, () => {
     assert.equal(
-      hasPassed(expected, sourceAt(sourceVersion), { epoch: { confVer, version }, installedVersion }),
+      isPastMergeEpoch(expected, sourceAt(sourceVersion), { epoch: { confVer, version }, installedVersion }),
       passed,
     );
   });
