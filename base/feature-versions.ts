@@ -70,6 +70,10 @@ export const FEATURES = {
   'combined-range-requests': 23,
   /** A change of accounts waits until all gateways know of it, so that logins need not ask a store. */
   'leased-accounts': 23,
+  /** VECTOR columns with a dimension, and vector indexes. */
+  vectors: 24,
+  /** Indexes that span all partitions of a table, and online schema changes of partitioned tables. */
+  'global-indexes': 24,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
