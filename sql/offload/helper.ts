@@ -24,6 +24,7 @@ import { packFailure, unpackFailure } from './failure.ts';
 import { type Frame, Link, u32 } from './link.ts';
 import { pack, unpack } from './packing.ts';
 import type { PartCall } from './parts.ts';
+import { QueryCache } from './query-cache.ts';
 import { RowsOut } from './rows-out.ts';
 import { type RowsSink, RowsWindow } from './rows-window.ts';
 import { keepWarnings } from './session-image.ts';
@@ -91,10 +92,10 @@ class HelperStatement {
   }
 
   /** Runs the statement and sends its result or error to the server. */
-  async run(body: Buffer, options: HelperOptions, memory: MemoryAccount): Promise<void> {
+  async run(body: Buffer, options: HelperOptions, memory: MemoryAccount, queries: QueryCache): Promise<void> {
     try {
       const taskAt = 4 + body.readUInt32LE(0);
-      const query = unpack<PortableQuery>(body.subarray(4, taskAt));
+      const query = queries.get(body.subarray(4, taskAt));
       const result = await this.#run(query, unpack<Task>(body.subarray(taskAt)), options, memory);
       this.#link.send('done', this.#number, pack(result));
     } catch (error) {
@@ -183,6 +184,7 @@ export class Helper {
   readonly #link: Link;
   readonly #memory: MemoryAccount;
   readonly #statements = new Map<number, HelperStatement>();
+  readonly #queries = new QueryCache();
 
   constructor(options: HelperOptions) {
     this.#options = options;
@@ -209,7 +211,7 @@ export class Helper {
     const statement = new HelperStatement(number, this.#link);
     this.#statements.set(number, statement);
     const release = this.#options.replicas?.hold();
-    void statement.run(frame.body, this.#options, this.#memory).finally(() => {
+    void statement.run(frame.body, this.#options, this.#memory, this.#queries).finally(() => {
       this.#statements.delete(number);
       release?.();
     });
