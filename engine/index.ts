@@ -85,6 +85,7 @@ export { SqlError, type SqlWarning, StatementSuspended, type WarningLevel } from
 export { sqlErrors } from './errors/sql-errors.ts';
 export type { Accumulator } from './expression/aggregate/accumulator.ts';
 export { type CompiledAggregate, compileAggregate } from './expression/aggregate/compile-aggregate.ts';
+export { Concatenation, concatOrderOf } from './expression/aggregate/concatenation.ts';
 export {
   type AggregateDescriptor,
   type AggregateOptions,

@@ -4,7 +4,6 @@
  */
 
 import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
-import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -15,11 +14,11 @@ import { jsonNodeOf } from '../cast/json-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
-import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { compositeKey, type GroupKey, groupKeyOf } from '../group-key.ts';
 import { type Accumulator, type DistinctValues, NO_GROUP } from './accumulator.ts';
+import { Concatenation, maxConcatLength } from './concatenation.ts';
 
 /** Forwards each distinct combination of arguments once per group. Rows with a NULL argument are skipped. */
 export class Distinct implements Accumulator, DistinctValues {
@@ -141,19 +140,14 @@ export interface CompiledOrder {
   readonly descending: boolean;
 }
 
-const DEFAULT_MAX_LENGTH = 1024;
-
 export class GroupConcat implements Accumulator {
   readonly #args: readonly CompiledExpression[];
   readonly #separator: string;
   readonly #order: readonly CompiledOrder[];
-  readonly #type: FieldType;
-  readonly #texts: readonly ((value: Exclude<Datum, null>) => string)[];
+  readonly #concatenation: Concatenation;
   readonly #comparators: readonly Comparator[];
   readonly #groups: ConcatGroup[] = [];
   #bytes = 0;
-  /** Warning 1260 reports a row number that counts the values of all groups so far. */
-  #joinedRows = 0;
 
   constructor(
     args: readonly CompiledExpression[],
@@ -162,8 +156,7 @@ export class GroupConcat implements Accumulator {
     this.#args = args;
     this.#separator = options.separator;
     this.#order = options.order;
-    this.#type = options.type;
-    this.#texts = args.map((arg) => textFunction(arg.type));
+    this.#concatenation = new Concatenation(args, options);
     this.#comparators = options.order.map((item) => nullsFirst(comparatorOf(item.expression.type)));
   }
 
@@ -178,7 +171,7 @@ export class GroupConcat implements Accumulator {
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
     const columns = this.#args.map((arg) => arg.evaluate(batch, context).values);
     const keys = this.#order.map((item) => item.expression.evaluate(batch, context).values);
-    const maxLength = maxLengthOf(context);
+    const maxLength = maxConcatLength(context);
     let bytes = 0;
     for (let i = 0; i < groups.length; i++) {
       const group = groups[i]!;
@@ -186,7 +179,8 @@ export class GroupConcat implements Accumulator {
       const collected = this.#groups[group]!;
       if (this.#order.length === 0 && collected.length > maxLength + this.#separator.length) continue;
       let text = '';
-      for (let c = 0; c < columns.length; c++) text += this.#textOf(c, columns[c]![i] as Exclude<Datum, null>);
+      for (let c = 0; c < columns.length; c++)
+        text += this.#concatenation.textOf(c, columns[c]![i] as Exclude<Datum, null>);
       bytes += CONCAT_ITEM_BYTES + text.length;
       collected.length += text.length + this.#separator.length;
       collected.pieces.push({ text, keys: keys.map((values) => values[i]!) });
@@ -219,12 +213,6 @@ export class GroupConcat implements Accumulator {
     return this.#order.length === 0 ? pieces : pieces.toReversed().sort((left, right) => this.#compare(left, right));
   }
 
-  #textOf(column: number, value: Exclude<Datum, null>): string {
-    return value instanceof Uint8Array && this.#type.class === 'bytes'
-      ? binaryStringOf(value)
-      : this.#texts[column]!(value);
-  }
-
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const collected = this.#groups[group]!;
     if (this.#order.length === 0 || collected.pieces.length < MANY_ITEMS) return undefined;
@@ -236,9 +224,8 @@ export class GroupConcat implements Accumulator {
 
   result(group: number, context: EvaluationContext): Datum {
     const { pieces, ordered } = this.#groups[group]!;
-    if (pieces.length === 0) return null;
-    const text = this.#join(ordered ?? this.#ordered(pieces), maxLengthOf(context), context);
-    return this.#type.class === 'bytes' ? bytesOfBinaryString(text) : text;
+    const items = ordered ?? this.#ordered(pieces);
+    return this.#concatenation.join(items.length, (at) => items[at]!.text, context);
   }
 
   #compare(left: ConcatItem, right: ConcatItem): number {
@@ -248,35 +235,6 @@ export class GroupConcat implements Accumulator {
     }
     return 0;
   }
-
-  /**
-   * Joins the pieces. A result longer than `maxLength` bytes is truncated at a character boundary, with warning 1260.
-   */
-  #join(pieces: readonly ConcatItem[], maxLength: number, context: EvaluationContext): string {
-    const byteLength = (text: string) =>
-      this.#type.class === 'bytes' ? text.length : this.#type.charset.encode(text).length;
-    let text = '';
-    /** Bytes are counted only once the string could exceed the limit. */
-    let bytes: number | undefined;
-    for (let i = 0; i < pieces.length; i++) {
-      const added = i === 0 ? pieces[i]!.text : this.#separator + pieces[i]!.text;
-      text += added;
-      this.#joinedRows++;
-      if (text.length * 4 <= maxLength) continue;
-      bytes = bytes === undefined ? byteLength(text) : bytes + byteLength(added);
-      if (bytes <= maxLength) continue;
-      reportDataError(context, sqlErrors.cutValueGroupConcat(this.#joinedRows));
-      while (byteLength(text) > maxLength)
-        text = text.slice(0, -Math.max(1, Math.floor((byteLength(text) - maxLength) / 4)));
-      return text;
-    }
-    return text;
-  }
-}
-
-function maxLengthOf(context: EvaluationContext): number {
-  const { value } = context.session.systemVariable(undefined, 'group_concat_max_len');
-  return value === null ? DEFAULT_MAX_LENGTH : Number(value);
 }
 
 /** The estimated heap overhead of a member, excluding its value: the pair, the key and the JSON node. */

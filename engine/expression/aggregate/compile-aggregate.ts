@@ -8,6 +8,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import { type CompiledExpression, compileExpression } from '../compile.ts';
 import type { Accumulator } from './accumulator.ts';
 import { Distinct, GroupConcat, JsonAggregate } from './collecting.ts';
+import { concatOrderOf } from './concatenation.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
 import { GeometryAggregate } from './geometries.ts';
 import { Percentile } from './percentile.ts';
@@ -60,13 +61,10 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
     case 'var_samp':
       return () => new Variance(arg, { sample: name.endsWith('_samp'), root: name.startsWith('stddev') });
     case 'group_concat': {
-      const given = descriptor.orderBy.map((item) => ({
+      const order = concatOrderOf(descriptor).map((item) => ({
         expression: compileExpression(item.expression),
         descending: item.descending,
       }));
-      // Without ORDER BY, DISTINCT values are returned in sorted order.
-      const isSorted = descriptor.distinct && given.length === 0;
-      const order = isSorted ? args.map((expression) => ({ expression, descending: false })) : given;
       return () => new GroupConcat(args, { separator: descriptor.separator, order, type });
     }
     case 'approx_percentile':

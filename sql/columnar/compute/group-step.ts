@@ -3,16 +3,18 @@
  * that group's accumulators. The parts are in `groups/`.
  */
 
-import type {
-  AggregateDescriptor,
-  EvaluationContext,
-  Expression,
-  FieldType,
-  MemoryTracker,
+import {
+  type AggregateDescriptor,
+  concatOrderOf,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+  type MemoryTracker,
 } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
 import { formOf, NO_ID, ValueList } from './form.ts';
 import { Accumulators, ByExpressions, type GroupedRow, type GroupResult, unlessNull } from './groups/accumulators.ts';
+import { concatenationOf } from './groups/concatenation.ts';
 import { bitsOf, extremeOf, percentileOf } from './groups/extremes.ts';
 import { KeyIndex } from './groups/key-index.ts';
 import { KeyTable, NOT_FOUND } from './groups/key-table.ts';
@@ -48,10 +50,15 @@ const AGGREGATES: Readonly<Record<string, Aggregate>> = {
   var_pop: varianceOf,
   var_samp: varianceOf,
   approx_percentile: percentileOf,
+  group_concat: concatenationOf,
 };
 
 /** Returns whether generated loops support the aggregate. */
-export function isKnownAggregate({ name, type, distinct }: AggregateDescriptor): boolean {
+export function isKnownAggregate(descriptor: AggregateDescriptor): boolean {
+  const { name, type, distinct } = descriptor;
+  // ORDER BY sorts JSON values differently from GROUP_CONCAT, which compares whole documents.
+  if (name === 'group_concat')
+    return concatOrderOf(descriptor).every(({ expression }) => expression.type.class !== 'json');
   if (name.startsWith('bit_') && type.class === 'bytes') return false;
   return name in AGGREGATES && (!distinct || ['count', 'sum', 'avg'].includes(name));
 }
@@ -95,7 +102,15 @@ export class Groups {
       const keys = values.length === 0 ? undefined : this.#index.encode(writer, values, true);
       const group = keys && writer.name();
       const table = this.#index.table ?? this.#singleTable();
-      const row: GroupedRow = { writer, terms, table, memory: this.#memory, group, operands: new ByExpressions() };
+      const row: GroupedRow = {
+        writer,
+        terms,
+        table,
+        memory: this.#memory,
+        evaluation: this.#evaluation,
+        group,
+        operands: new ByExpressions(),
+      };
       const sets: { readonly args: readonly Expression[]; readonly states: Accumulators }[] = [];
       const known = new ByExpressions();
       const statesFor = (args: readonly Expression[]): Accumulators =>
@@ -157,8 +172,8 @@ export class Groups {
     return unlessNull(operands, `{ ${index.lookup(writer, keys, writer.name(), states.updates.join('\n'))} }`);
   }
 
-  /** Returns the groups as rows, with the keys followed by the aggregates. */
-  finish(): ComputedRows {
+  /** Returns the groups as rows, with the keys followed by the aggregates. Yields whenever the caller may pause. */
+  *finish(): Generator<void, ComputedRows> {
     const { groupBy, aggregates, determined = [] } = this.#plan;
     this.#distinctMemory.release();
     if (this.#results === undefined) {
@@ -169,7 +184,11 @@ export class Groups {
       return rowsOfColumns(empty, groupBy.length === 0 ? 1 : 0);
     }
     const keys = this.#keys.length === 0 ? [] : [...this.#index.decode()];
-    const results = this.#results.map((result) => result());
+    const results: ComputedColumn[] = [];
+    for (const compute of this.#results) {
+      const result = compute();
+      results.push('shape' in result ? result : yield* result);
+    }
     const all = groupBy.map((_, k) => (determined.includes(k) ? results[determined.indexOf(k)]! : keys.shift()!));
     return rowsOfColumns(
       [...all, ...results.slice(determined.length)],

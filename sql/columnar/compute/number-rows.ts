@@ -67,6 +67,12 @@ export class NumberRows {
     this.#bytes += bytes;
   }
 
+  /** Returns the position of a new row. This may replace the arrays. */
+  addRow(): number {
+    if (this.count === this.capacity) this.grow();
+    return this.count++;
+  }
+
   /** Called by a loop when the rows are full. Afterwards `count` is below `capacity`. */
   makeRoom(): void {
     this.grow();

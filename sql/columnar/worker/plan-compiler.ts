@@ -5,6 +5,8 @@ import type { OperatorFactory } from '../../execution/executor/execution-context
 import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
 import type { Parallelism } from '../compute/pipeline/attempt.ts';
+import { whyNotFused } from '../compute/pipeline/fusable.ts';
+import { localScansOf } from '../plan-properties.ts';
 import { compileColumnScan } from './column-scan.ts';
 import type { ViewOf } from './scanned-tables.ts';
 
@@ -30,8 +32,10 @@ export function columnarCompiler(options: CompilerOptions): PlanCompiler {
   const compiler: PlanCompiler = (plan, compileOperators) => {
     if (plan.kind === 'exchange') return options.exchange(plan);
     const isScan = plan.kind === 'scan' && plan.isColumnar === true;
-    const watch = isScan ? currentProfiler() : undefined;
-    if (watch !== undefined) watch.countFor(plan).isColumnar = true;
+    const statistics = currentProfiler()?.countFor(plan);
+    if (statistics !== undefined && isScan) statistics.isColumnar = true;
+    else if (statistics !== undefined && !isWorthFusing(plan) && localScansOf(plan).length > 0)
+      statistics.fallback = whyNotFused(plan) ?? 'its input comes from the row engine';
     const whole = isScan ? () => compileColumnScan(plan, viewOf, batchRows) : compileOperators;
     if (!isWorthFusing(plan)) return isScan ? whole() : undefined;
     return compileFused(plan, {

@@ -3,17 +3,20 @@
  * as SUM(x), AVG(x) and COUNT(*) share accumulators, so a row updates each of them only once.
  */
 
-import type { Expression, MemoryTracker } from '../../../../engine/index.ts';
+import type { EvaluationContext, Expression, MemoryTracker } from '../../../../engine/index.ts';
 import { isVolatile, sameExpression } from '../../../planning/plan/expressions.ts';
 import type { KernelWriter } from '../kernel.ts';
+import type { ColumnShape } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { isNull, type Term, type TermWriter } from '../term.ts';
 import type { Wide } from '../wide/limb-code.ts';
 import type { KeyColumn, KeyTable } from './key-table.ts';
 
-/** Computes an aggregate's column once all rows have been added. */
+export const GROUP_NUMBER: ColumnShape = { form: { kind: 'int' }, nullable: false, least: 0, greatest: 2 ** 30 };
+
+/** Computes an aggregate's column once all rows have been added, in steps if that can take long. */
 export interface GroupResult {
-  (): ComputedColumn;
+  (): ComputedColumn | Generator<void, ComputedColumn>;
   /** For MIN and MAX of numbers, returns a bound that a value must be beyond to change group 0, or NaN. */
   readonly bound?: () => number;
 }
@@ -42,6 +45,7 @@ export interface GroupedRow {
   readonly terms: TermWriter;
   readonly table: KeyTable;
   readonly memory: MemoryTracker;
+  readonly evaluation: EvaluationContext;
   /** The variable with the number of the row's group, or undefined if there is no GROUP BY. */
   readonly group: string | undefined;
   /** The compiled arguments. Each is evaluated once per row. */

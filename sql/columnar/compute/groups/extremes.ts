@@ -7,15 +7,15 @@ import {
   type MemoryTracker,
 } from '../../../../engine/index.ts';
 import { NO_ID, Unsupported } from '../form.ts';
-import { type ColumnShape, NumberRows, shapeOf } from '../number-rows.ts';
+import { NumberRows, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { hasAllDigits, INT, type Term } from '../terms/term-code.ts';
+import { hasAllDigits, type Term } from '../terms/term-code.ts';
 import { idComparator, ranksOf } from '../text/ranks.ts';
 import { type TextOrder, textOrderOf } from '../text/text-order.ts';
 import { TextList, TextPool } from '../text/text-pool.ts';
 import { approximation, evaluated, LIMB, normalized, type Wide, wideOfTerm } from '../wide/limb-code.ts';
 import { WidePool } from '../wide/wide-pool.ts';
-import { type Accumulators, type GroupResult, unlessNull } from './accumulators.ts';
+import { type Accumulators, GROUP_NUMBER, type GroupResult, unlessNull } from './accumulators.ts';
 import { exactColumn } from './exact-results.ts';
 import type { KeyColumn } from './key-table.ts';
 
@@ -144,13 +144,11 @@ export function bitsOf(states: Accumulators, { name, args }: AggregateDescriptor
 /** The values of all groups, in the order of the rows. */
 class GroupValues extends NumberRows {
   add(group: number, value: number): void {
-    if (this.count === this.capacity) this.grow();
-    this.columns[0]![this.count] = group;
-    this.columns[1]![this.count++] = value;
+    const row = this.addRow();
+    this.columns[0]![row] = group;
+    this.columns[1]![row] = value;
   }
 }
-
-const GROUP: ColumnShape = { form: INT, nullable: false, least: 0, greatest: 2 ** 30 };
 
 /** Computes APPROX_PERCENTILE exactly, as the engine does: the least value that is not below that share of the values. */
 export function percentileOf(states: Accumulators, { args }: AggregateDescriptor): GroupResult {
@@ -162,7 +160,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
   const rows = states.state(
     'percentile',
     [arg],
-    () => new GroupValues([GROUP, shapeOf(term)], memory),
+    () => new GroupValues([GROUP_NUMBER, shapeOf(term)], memory),
     (own) => unlessNull([term], `${writer.constant(own, 'values', () => own)}.add(${group}, ${term.code});`),
   );
   return (): ComputedColumn => {

@@ -1,6 +1,6 @@
 /** The pipelines of hash aggregation. */
 
-import { columnOf } from '../../plan-properties.ts';
+import { columnOf, expressionsOf } from '../../plan-properties.ts';
 import { Groups } from '../group-step.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { columnsIn } from '../wanted-columns.ts';
@@ -17,14 +17,14 @@ export async function aggregateStream(
   plan: PlanOf<'aggregate'>,
   demand: StreamRequirements,
 ): Promise<Stream> {
-  const { groupBy, aggregates, child } = plan;
+  const { groupBy, child } = plan;
   const groups = new Groups(plan, builder.evaluation, builder.memory);
-  const wanted = columnsIn([...groupBy, ...aggregates.flatMap(({ descriptor }) => descriptor.args)]);
+  const wanted = columnsIn(expressionsOf(plan)!);
   const filters = filtersBelow(demand.filters ?? [], (column) => columnOf(groupBy[column]));
   const extremes = child.kind === 'scan' ? groups.extremes : undefined;
   await builder.consume(
     async (inner) => withProbes(await inner.stream(child, { wanted, filters, extremes }), filters),
     groups.sink,
   );
-  return streamOf(groups.finish());
+  return streamOf(await builder.paced(groups.finish()));
 }

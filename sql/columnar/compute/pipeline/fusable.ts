@@ -29,39 +29,46 @@ const fused = new WeakMap<PhysicalPlan, boolean>();
 
 /** Returns whether generated loops can compute the plan's top operator. */
 export function isFused(plan: PhysicalPlan): plan is FusedPlan {
-  if (!fused.has(plan)) fused.set(plan, isSupported(plan));
+  if (!fused.has(plan)) fused.set(plan, whyNotFused(plan) === undefined);
   return fused.get(plan) === true;
 }
 
-function isSupported(plan: PhysicalPlan): boolean {
-  if (expressionsOf(plan)?.every(isPlain) !== true) return false;
+/** Returns why the plan's top operator runs on rows, for EXPLAIN ANALYZE, or undefined if it need not. */
+export function whyNotFused(plan: PhysicalPlan): string | undefined {
+  const expressions = expressionsOf(plan);
+  if (expressions?.every(isPlain) === false) return 'an expression must be evaluated in row order';
+  const missing = expressions === undefined ? 'this operator' : missingFeature(plan);
+  return missing && `only the row engine has ${missing}`;
+}
+
+function missingFeature(plan: PhysicalPlan): string | undefined {
   switch (plan.kind) {
-    case 'aggregate':
-      return plan.isOrdered !== true && plan.aggregates.every(({ descriptor }) => isKnownAggregate(descriptor));
+    case 'aggregate': {
+      if (plan.isOrdered === true) return 'streaming aggregation';
+      const unknown = plan.aggregates.find(({ descriptor }) => !isKnownAggregate(descriptor));
+      return unknown && `this ${unknown.descriptor.name.toUpperCase()}`;
+    }
     case 'loop-join':
-      return plan.type !== 'null-aware-anti';
+      return plan.type === 'null-aware-anti' ? 'NOT IN without a hash key' : undefined;
     case 'window':
-      return isFusedWindow(plan);
+      return missingWindowFeature(plan);
     case 'top-n':
     case 'limit':
-      return plan.found !== 'all';
+      return plan.found === 'all' ? 'SQL_CALC_FOUND_ROWS' : undefined;
     case 'set-operation':
-      return plan.operator === 'union' || !plan.all;
+      return plan.operator !== 'union' && plan.all ? `${plan.operator.toUpperCase()} ALL` : undefined;
     case 'cte-scan':
-      return plan.plan !== undefined;
+      return plan.plan === undefined ? 'recursive queries' : undefined;
     default:
-      return true;
+      return undefined;
   }
 }
 
-function isFusedWindow({ partitionBy, orderBy, frame, calls }: PlanOf<'window'>): boolean {
+function missingWindowFeature({ partitionBy, orderBy, calls }: PlanOf<'window'>): string | undefined {
   const keys = [...partitionBy, ...orderBy.map(({ expression }) => expression)];
-  return (
-    frame?.start.kind !== 'range' &&
-    frame?.end.kind !== 'range' &&
-    keys.every((key) => key.type.class !== 'json') &&
-    calls.every(({ descriptor }) => isKnownWindowFunction(descriptor))
-  );
+  if (keys.some((key) => key.type.class === 'json')) return 'windows with JSON keys';
+  const unknown = calls.find(({ descriptor }) => !isKnownWindowFunction(descriptor));
+  return unknown && `this ${unknown.descriptor.name.toUpperCase()} as a window function`;
 }
 
 /** Returns whether the expression does not require row-by-row evaluation. */

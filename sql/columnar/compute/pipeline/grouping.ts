@@ -37,5 +37,5 @@ export async function groupRows(
 ): Promise<ComputedRows> {
   const groups = new Groups(aggregationOf(grouping), builder.evaluation, builder.memory);
   await builder.consume(stream, groups.sink);
-  return groups.finish();
+  return builder.paced(groups.finish());
 }

@@ -6,7 +6,7 @@ import { raisesNoWarnings } from '../fixed.ts';
 import type { NumberRows } from '../number-rows.ts';
 import { copyValues } from '../own-values.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
-import { orderOf } from '../sort/row-order.ts';
+import { ORDER_BYTES, orderOf } from '../sort/row-order.ts';
 import type { SortKey } from '../sort/sort-words.ts';
 import { sortColumnsOf, Threshold, TopRows } from '../sort/top-rows.ts';
 import { SortedRuns } from '../spill/sorted-runs.ts';
@@ -19,8 +19,6 @@ import type { Cutoff, PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { filtersPast } from './key-filter.ts';
 
-/** The memory that the sort needs for each row, beside the row itself. */
-const ORDER_BYTES = 20;
 /** Up to this many sorted rows read their values from the replica's blocks. */
 const MAX_KEPT_IN_BLOCKS = 256;
 

@@ -6,8 +6,9 @@ import { numberRows, RowsSink } from '../row-writer.ts';
 import { isLazy, NO_ROWS, newScope, type Sink, type Stream } from '../stream.ts';
 import { TermWriter } from '../term.ts';
 import { allOf, columnsIn, keptColumns } from '../wanted-columns.ts';
-import { framesOf, markChanges, rangesBetween } from '../window/frames.ts';
-import { dependsOnPeers, rowArgumentsOf, windowColumn } from '../window/functions.ts';
+import { framesOf, markChanges, type Ranges, rangesBetween, type WindowKey } from '../window/frames.ts';
+import { dependsOnPeers, rowArgumentsOf, usesFrame, windowColumn } from '../window/functions.ts';
+import { rangeBoundaries } from '../window/range-bounds.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
 import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
@@ -26,9 +27,11 @@ export async function windowStream(
   const width = child.columns.length;
   const orderBy = plan.orderBy.map(({ expression }) => expression);
   const hasPeers = calls.some(({ descriptor }) => dependsOnPeers(descriptor, plan.frame)) || !orderBy.every(isLazy);
+  const frame = calls.some(({ descriptor }) => usesFrame(descriptor)) ? plan.frame : undefined;
   const expressions = [
     ...partitionBy,
     ...(hasPeers ? orderBy : []),
+    ...[frame?.start, frame?.end].flatMap((bound) => (bound?.kind === 'range' ? [bound.target] : [])),
     ...calls.flatMap(({ descriptor }) => rowArgumentsOf(descriptor)),
   ];
   const kept = new Set([...(demand.wanted ?? allOf(plan.columns))].filter((c) => c < width));
@@ -62,23 +65,18 @@ export async function windowStream(
   };
   memory.consume(count * (RANGE_BYTES + calls.length * Float64Array.BYTES_PER_ELEMENT));
   const changes = new Uint8Array(count);
-  const rangesAfter = (keys: readonly Expression[]) => {
-    markChanges(
-      keys.map((key) => ({ ...columnFor(key), type: key.type })),
-      changes,
-    );
+  const keyFor = (key: Expression): WindowKey => ({ ...columnFor(key), type: key.type });
+  const rangesAfter = (keys: readonly Expression[]): Ranges => {
+    markChanges(keys.map(keyFor), changes);
     return rangesBetween(changes);
   };
   const partitions = rangesAfter(partitionBy);
   const peers = orderBy.length === 0 || !hasPeers ? partitions : rangesAfter(orderBy);
-  const window = {
-    count,
-    partitions,
-    peers,
-    frames: framesOf(plan.frame, partitions, peers, evaluation),
-    evaluation,
-    memory,
-  };
+  const frames = framesOf(frame, partitions, peers, evaluation, (target, isEnd) => {
+    const { expression, descending } = plan.orderBy[0]!;
+    return rangeBoundaries({ key: keyFor(expression), target: keyFor(target), descending, isEnd }, partitions, peers);
+  });
+  const window = { count, partitions, peers, frames, evaluation, memory };
   const output = columns.slice(0, kept.size);
   for (const { descriptor } of calls) {
     await builder.pacing.pause();

@@ -6,6 +6,8 @@
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import { isInOrder, type SortColumn, wordsOf } from './sort-words.ts';
 
+/** The memory that the sort needs for each row, beside the row itself. */
+export const ORDER_BYTES = 20;
 /** Up to this many rows are sorted by insertion. */
 const INSERTION_SORT_ROWS = 40;
 /** The sort offers to yield after this many rows. */

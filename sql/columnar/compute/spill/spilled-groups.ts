@@ -13,7 +13,7 @@ import {
   type Operator,
 } from '../../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../../planning/plan/physical-plan.ts';
-import { typesOf } from '../../plan-properties.ts';
+import { expressionsOf, typesOf } from '../../plan-properties.ts';
 import { Groups } from '../group-step.ts';
 import { fallbackReasonOf } from '../pipeline/attempt.ts';
 import type { PipelineBuilder } from '../pipeline/builder.ts';
@@ -43,7 +43,7 @@ export async function* spilledGroups(
   const { groupBy, aggregates, determined = [] } = plan;
   // The keys and arguments are evaluated before they are spilled. Keys that distinguish the groups come first.
   const hashed = groupBy.filter((_, k) => !determined.includes(k));
-  const stored = [...new Set([...hashed, ...groupBy, ...aggregates.flatMap(({ descriptor }) => descriptor.args)])];
+  const stored = [...new Set([...hashed, ...expressionsOf(plan)!])];
   const partitions = await partition(builder, plan, stored, new Set(hashed).size);
   builder.noteSpills(original, partitions.length);
   const columnFor = (expression: Expression): Expression =>
@@ -57,7 +57,11 @@ export async function* spilledGroups(
       groupBy: groupBy.map(columnFor),
       aggregates: aggregates.map(({ uid, descriptor }) => ({
         uid,
-        descriptor: { ...descriptor, args: descriptor.args.map(columnFor) },
+        descriptor: {
+          ...descriptor,
+          args: descriptor.args.map(columnFor),
+          orderBy: descriptor.orderBy.map((item) => ({ ...item, expression: columnFor(item.expression) })),
+        },
       })),
     });
   }
@@ -110,7 +114,7 @@ async function* groupsOf(
   try {
     const groups = new Groups(plan, evaluation, memory);
     await builder.drain({ source: rows.source, steps: [] }, groups.sink);
-    yield* decodeRows(groups.finish(), typesOf(plan), batchRows);
+    yield* decodeRows(await builder.paced(groups.finish()), typesOf(plan), batchRows);
     return;
   } catch (error) {
     if (fallbackReasonOf(error) === undefined) throw error;

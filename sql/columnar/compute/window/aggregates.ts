@@ -34,7 +34,7 @@ export function exactSums(values: NumberColumn, { starts, ends }: Ranges, counts
   let [from, to, sum, largest] = [0, 0, 0, 0];
   for (let row = 0; row < sums.length; row++) {
     const start = starts[row]!;
-    if (start >= to) {
+    if (start >= to || start < from || ends[row]! < to) {
       from = start;
       to = start;
       sum = 0;
@@ -58,7 +58,7 @@ export function realSums(values: NumberColumn, { starts, ends }: Ranges, counts:
   let [from, to, sum] = [0, 0, 0];
   for (let row = 0; row < sums.length; row++) {
     const start = starts[row]!;
-    if (start !== from) {
+    if (start !== from || ends[row]! < to) {
       if (to - start > MAX_REPEATED_ROWS) throw new Unsupported('a SUM of DOUBLE values over a wide sliding frame');
       from = start;
       to = start;
@@ -81,6 +81,8 @@ export function extremeRows(column: ComputedColumn, { starts, ends }: Ranges, si
   const [found, queue] = [new Int32Array(starts.length), new Int32Array(starts.length)];
   let [head, tail, to] = [0, 0, 0];
   for (let row = 0; row < found.length; row++) {
+    if (row > 0 && (starts[row]! < starts[row - 1]! || ends[row]! < ends[row - 1]!))
+      [head, tail, to] = [0, 0, starts[row]!];
     for (; to < ends[row]!; to++) {
       const value = values[to]!;
       if (!(value >= least)) continue;

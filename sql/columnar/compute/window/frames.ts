@@ -1,6 +1,11 @@
 /** The partitions, peer groups and frames of rows that are sorted for a window. */
 
-import { compileExpression, type EvaluationContext, type FieldType } from '../../../../engine/index.ts';
+import {
+  compileExpression,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+} from '../../../../engine/index.ts';
 import type { FrameBound, WindowFrame } from '../../../planning/plan/logical-plan.ts';
 import { Unsupported } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
@@ -10,7 +15,10 @@ export interface WindowKey extends ComputedColumn {
   readonly type: FieldType;
 }
 
-/** For each row, the first row of a range and the first row after it. Neither decreases from one row to the next. */
+/**
+ * For each row, the first row of a range and the first row after it. They seldom decrease from one row to the next, but
+ * an offset in months maps the last days of a long month to the same day.
+ */
 export interface Ranges {
   readonly starts: Int32Array;
   readonly ends: Int32Array;
@@ -47,6 +55,7 @@ export function framesOf(
   partitions: Ranges,
   peers: Ranges,
   evaluation: EvaluationContext,
+  rangeBoundary: (target: Expression, isEnd: boolean) => Int32Array,
 ): Ranges {
   if (frame === undefined) return { starts: partitions.starts, ends: peers.ends };
   const boundary = (bound: FrameBound, isEnd: boolean): Int32Array => {
@@ -64,7 +73,7 @@ export function framesOf(
         return shifted(partitions, bound.sign * count + (isEnd ? 1 : 0));
       }
       case 'range':
-        throw new Unsupported('the frame has a RANGE offset');
+        return rangeBoundary(bound.target, isEnd);
     }
   };
   return { starts: boundary(frame.start, false), ends: boundary(frame.end, true) };

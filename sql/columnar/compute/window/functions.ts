@@ -50,6 +50,10 @@ export function dependsOnPeers({ name }: WindowDescriptor, frame: WindowFrame | 
   return RANKING.has(name) || frame?.unit !== 'rows';
 }
 
+export function usesFrame({ name }: WindowDescriptor): boolean {
+  return !RANKING.has(name) && name !== 'lag' && name !== 'lead';
+}
+
 /** Returns the arguments that are evaluated for each row. The others are constants. */
 export function rowArgumentsOf({ name, args }: WindowDescriptor): readonly Expression[] {
   return RANKING.has(name) ? [] : args.filter((_, a) => a !== 1);
