@@ -75,7 +75,7 @@ export class HelperHost implements QueryHost {
     this.#readProxy = readProxy;
     this.#onEnd = onEnd;
     this.idleSinceMs = env.clock.monotonicMs();
-    this.#link = new Link(process.connection, (frame) => this.#receive(frame));
+    this.#link = new Link(process.connection, env.timers, (frame) => this.#receive(frame));
     void process.ending.then((ending) => this.#ended(ending));
   }
 

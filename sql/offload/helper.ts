@@ -191,7 +191,7 @@ export class Helper {
     const { env, memoryBytes, temporaryDirectory: directory } = options;
     const files = new TemporaryFiles(env.disk, { directory, quotaBytes: Number.MAX_SAFE_INTEGER });
     this.#memory = new MemoryAccount(memoryBytes, { host: env.host, files });
-    this.#link = new Link(options.connection, (frame) => this.#receive(frame));
+    this.#link = new Link(options.connection, env.timers, (frame) => this.#receive(frame));
     this.#link.send('ready', 0);
   }
 

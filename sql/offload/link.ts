@@ -4,7 +4,7 @@
  * returns one page per request, and result rows have a flow control window.
  */
 
-import { assert, type Connection } from '../../base/index.ts';
+import { assert, type Connection, type Timers } from '../../base/index.ts';
 
 /**
  * The frame kinds:
@@ -48,6 +48,12 @@ export interface Frame {
 }
 
 const HEADER_BYTES = 12;
+/**
+ * These frames are usually followed by others, and wait for them until the next turn of the event loop. Each write wakes
+ * the other process, which costs as much as a small query.
+ */
+const BATCHED_KINDS: ReadonlySet<FrameKind> = new Set(['packets', 'values', 'copy', 'copied']);
+const MAX_BATCHED_BYTES = 16_384;
 
 export class Link {
   readonly #connection: Connection;
@@ -55,9 +61,13 @@ export class Link {
   /** The start of a frame that has not fully arrived. */
   #partial: Buffer = Buffer.alloc(0);
   #filled = 0;
+  readonly #timers: Timers;
+  readonly #unsent: Buffer[] = [];
+  #unsentBytes = 0;
 
-  constructor(connection: Connection, receive: (frame: Frame) => void) {
+  constructor(connection: Connection, timers: Timers, receive: (frame: Frame) => void) {
     this.#connection = connection;
+    this.#timers = timers;
     this.#receive = receive;
     connection.onData((bytes) => this.#take(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)));
   }
@@ -74,7 +84,18 @@ export class Link {
       frame.set(part, at);
       at += part.length;
     }
-    this.#connection.write(frame);
+    // A large frame is written on its own, to avoid copying it.
+    if (length >= MAX_BATCHED_BYTES) this.#flush();
+    this.#unsent.push(frame);
+    this.#unsentBytes += length;
+    if (this.#unsentBytes >= MAX_BATCHED_BYTES || !BATCHED_KINDS.has(kind)) this.#flush();
+    else if (this.#unsent.length === 1) this.#timers.nextTurn(() => this.#flush());
+  }
+
+  #flush(): void {
+    const frames = this.#unsent.splice(0);
+    this.#unsentBytes = 0;
+    if (frames.length > 0) this.#connection.write(frames.length === 1 ? frames[0]! : Buffer.concat(frames));
   }
 
   #take(chunk: Buffer): void {
