@@ -77,9 +77,11 @@ export class KeyIndex {
     } else search = table.lookup(writer, number, words, added);
     if (!isDirect) return `let ${number}; ${setup}\n${search}`;
     const [direct, at] = [writer.constant(table, 'direct', () => table.directIndex(size)), writer.name()];
+    // The sizes change with the data. If they were part of the code, it would have to be compiled again.
+    const sizeOf = (own: number, k: number): string => writer.constant(table, `size of key ${k}`, () => own);
     const index = keys
       .map(({ domain }) => domain!)
-      .reduce((high, low, k) => (k === 0 ? low.index : `(${high}) * ${low.size} + ${low.index}`), '');
+      .reduce((high, low, k) => (k === 0 ? low.index : `(${high}) * ${sizeOf(low.size, k)} + ${low.index}`), '');
     return `const ${at} = ${index}; let ${number} = ${direct}[${at}] - 1;\nif (${number} < 0) { ${setup}\n${search}\n${direct}[${at}] = ${number} + 1; }`;
   }
 
