@@ -38,8 +38,8 @@ if (files.length === 0) {
   process.exit(1);
 }
 
-/** Medium tests take longer, so fewer of them share a process and its timeout. */
-const MAX_FILES_PER_PROCESS = wanted === 'medium' ? 10 : 70;
+/** Medium and slow tests take longer, so fewer of them share a process and its timeout. */
+const MAX_FILES_PER_PROCESS = { slow: 3, medium: 10 }[wanted] ?? 70;
 /**
  * The timeout for all tests of one process. A failing test may leave a handle open, which would keep the process alive
  * forever.

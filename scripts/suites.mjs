@@ -137,7 +137,7 @@ export const MORE = [
   },
   ecosystem('copies', '--seed', '1', '--schemas', '6'),
   { name: 'sim', command: npmRun('sim', '--seed=1', '--count=1', '--jobs=1'), minutes: 10 },
-  { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },
+  { name: 'slow', command: npmRun('test:slow'), minutes: 45, alone: true },
   { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
   { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
   { name: 'neighbours-nodes', command: npmRun('test:neighbours', '--nodes'), minutes: 40, alone: true },
