@@ -1,7 +1,7 @@
 /**
  * Computes the plan cache key of a statement in one pass over its bytes, without parsing it. The result has three
  * parts:
- * - the *skeleton*: the text without comments, with each literal replaced by one byte that gives its kind;
+ * - the *skeleton*: the text without comments other than hints, with each literal replaced by a byte for its kind;
  * - the hash of the skeleton;
  * - the replaced literals, in numbered *slots*.
  *
@@ -191,8 +191,12 @@ export class Normalizer implements Normalized, LiteralSlots {
   #startsWithKnownVerb(from: number): boolean {
     const bytes = this.#bytes;
     let at = from;
-    while (at < bytes.length && (CLASSES[bytes[at]!]! & SPACE || bytes[at] === 0x28)) at++;
-    if (bytes[at] === 0x2f) return bytes[at + 1] === 0x2a;
+    while (at < bytes.length) {
+      const byte = bytes[at]!;
+      const next = CLASSES[byte]! & SPACE || byte === 0x28 ? at + 1 : this.#commentEnd(at, byte);
+      if (next <= 0) break;
+      at = next;
+    }
     let end = at;
     while (end < bytes.length && CLASSES[bytes[end]!]! & WORD) end++;
     return end - at < 8 && FIRST_WORDS.has(latin1(bytes, at, end).toUpperCase());
@@ -220,6 +224,7 @@ export class Normalizer implements Normalized, LiteralSlots {
       if (end === at) {
         this.end = at;
         this.next = at + 1;
+        while (this.next < length && CLASSES[bytes[this.next]!]! & SPACE) this.next++;
         break;
       }
       const mark = this.#mark;
@@ -355,7 +360,8 @@ export class Normalizer implements Normalized, LiteralSlots {
     }
     const comment = this.#commentEnd(at, byte);
     if (comment !== 0) {
-      this.#mark = -1;
+      const isHint = byte === 0x2f && bytes[at + 2] === 0x2b;
+      this.#mark = isHint ? 0 : -1;
       return comment;
     }
     if (byte === 0x40 && (next === 0x27 || next === 0x22)) return -1;
@@ -464,7 +470,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     }
     if (byte !== 0x2f || next !== 0x2a) return 0;
     const third = bytes[at + 2];
-    if (third === 0x21 || third === 0x2b || (third === 0x54 && bytes[at + 3] === 0x21)) return -1;
+    if (third === 0x21 || (third === 0x54 && bytes[at + 3] === 0x21)) return -1;
     for (let i = at + 2; i + 1 < bytes.length; i++) if (bytes[i] === 0x2a && bytes[i + 1] === 0x2f) return i + 2;
     return -1;
   }

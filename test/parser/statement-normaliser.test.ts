@@ -69,7 +69,8 @@ test('statements that the normalizer does not support get no cache key', () => {
   for (const sql of [
     'CREATE TABLE t (a INT)',
     'SET a = 1',
-    'SELECT /*+ A */ 1',
+    '-- SELECT',
+    '/* a */ # b\nSET a = 1',
     'SELECT 1 /*! + 1 */',
     "SELECT a FROM t WHERE b = _latin1'x'",
     "SELECT a FROM t WHERE b = N'x'",
@@ -82,6 +83,13 @@ test('statements that the normalizer does not support get no cache key', () => {
   ]) {
     assert.equal(skeleton(sql), undefined, sql.slice(0, 100));
   }
+});
+
+test('a cache key includes optimizer hints, and omits leading comments', () => {
+  assert.equal(
+    skeleton('-- a\n# b\nSELECT /*+ A(1) */ a FROM t WHERE b = 1'),
+    'SELECT /*+ A(1) */ a FROM t WHERE b = <1>',
+  );
 });
 
 test('the normalizer follows ANSI_QUOTES and NO_BACKSLASH_ESCAPES', () => {
@@ -98,7 +106,7 @@ test('the normalizer stops at the first semicolon outside quotes, and can resume
   const normalizer = new Normalizer();
   const first = normalizer.normalize(text, PLAIN);
   assert.equal(first?.end, 29);
-  assert.equal(first?.next, 30);
+  assert.equal(first?.next, 31);
   const second = normalizer.normalize(text, PLAIN, 30);
   assert.equal(Buffer.from(second?.skeleton() ?? []).toString(), ' SELECT 2');
 });
