@@ -17,11 +17,9 @@ export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): 
   const ignored = hintsOf(statement).flatMap((hint) => ignoredHint(hint) ?? []);
   const namesGroup = hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP');
   if (ignored.length === 0 && !namesGroup) return;
-  const execute = plan.execute.bind(plan);
-  plan.execute = (context) => {
+  plan.reportIgnoredHints = (context) => {
     for (const each of ignored) reportIgnored(context, each);
     if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, UNPRIVILEGED_GROUP);
-    return execute(context);
   };
 }
 

@@ -185,6 +185,8 @@ export interface ExecutablePlan {
   readonly writesOwnOnly?: boolean | undefined;
   /** The required privileges. They are checked at each execution, because plans are shared. */
   readonly needs: readonly Need[];
+  /** Called before each execution, in whichever process the plan then runs. */
+  reportIgnoredHints?(context: StatementContext): void;
   /** The value of the MAX_EXECUTION_TIME hint, or undefined to use the session's limit. */
   readonly maxExecutionTimeMs?: number | undefined;
   /** A query with a LIMIT of its own. */

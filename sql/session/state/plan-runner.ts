@@ -216,6 +216,7 @@ export class PlanRunner {
   }
 
   #execute(plan: ExecutablePlan, run: StatementRun, { writer }: Answer): ValueOrPromise<StatementOutcome> {
+    plan.reportIgnoredHints?.(run);
     return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
   }
 

@@ -1,4 +1,4 @@
-/** Tests RANGE frames and GROUP_CONCAT in the columnar engine against the row engine. */
+/** Tests what reporting tools need from the columnar engine: RANGE frames, GROUP_CONCAT and cached plans. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -86,4 +86,28 @@ test('EXPLAIN ANALYZE says why an operator above a columnar scan runs on rows', 
   const plan = await analyzed('select g, json_arrayagg(i) from t group by g order by count(*)');
   assert.match(plan, /engine=rows fallback="only the row engine has this JSON_ARRAYAGG"/);
   assert.match(plan, /Sort.*fallback="its input comes from the row engine"/);
+});
+
+test('a repeated columnar query is not planned again, also with a leading comment, a hint or a final newline', async () => {
+  await client.query("set tidb_isolation_read_engines = 'tiflash'");
+  const cache = server.sql.context.sharedPlans;
+  for (const textOf of [
+    (id: number) => `-- user ${id}\nselect count(*) c from t where id < ${id}`,
+    (id: number) => `select /*+ read_from_storage(tiflash[t]) */ count(*) c from t where id < ${id}`,
+    (id: number) => `select count(g) c from t where id < ${id};\n`,
+  ]) {
+    await client.query(textOf(10));
+    const { hits } = cache;
+    assert.deepEqual(await rowsOf(client, textOf(11)), [{ c: 11 }]);
+    assert.equal(cache.hits, hits + 1, textOf(11));
+  }
+});
+
+test('a columnar query warns about an ignored SET_VAR hint each time, and the same query without it does not', async () => {
+  await client.query("set tidb_isolation_read_engines = 'tiflash'");
+  const ignored = "/*+ set_var(time_zone = '+01:00') */";
+  for (const hint of [ignored, ignored, '']) {
+    await client.query(`select ${hint} sum(i) from t`);
+    assert.equal((await rowsOf(client, 'show warnings')).length, hint === '' ? 0 : 1);
+  }
 });
