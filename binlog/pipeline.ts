@@ -75,7 +75,7 @@ export class HistoryLostError extends Error {
 export class Pipeline {
   readonly files: LogFiles;
   /**
-   * Resolves when the pipeline is closed or a new binlog starts. Rejects when writing fails, with LogOutrun if the
+   * Resolves when the pipeline is closed or a new binlog starts. Rejects when writing fails, with HistoryLostError if the
    * history is lost.
    */
   readonly ended: Promise<void>;
@@ -114,7 +114,7 @@ export class Pipeline {
     });
   }
 
-  /** Opens the pipeline. `settings` apply only to a new binlog. Throws LogOutrun. */
+  /** Opens the pipeline. `settings` apply only to a new binlog. Throws HistoryLostError. */
   static async open(options: PipelineOptions, start: BinlogStart, settings: BinlogSettings): Promise<Pipeline> {
     const { env, storage, temporaryFiles, directory, reserveBytes, logger, name, syncUuid, form, used } = options;
     const startTs = BigInt(start.after) as Ts;

@@ -44,7 +44,7 @@ export interface RowSource {
   readonly commitTs: Ts;
 }
 
-/** Yields the table's rows in pages. Throws ChangesGone instead of a page that garbage collection may have changed. */
+/** Yields the table's rows in pages. Throws ChangesCollectedError instead of a page that garbage collection may have changed. */
 export async function* rowsAt(
   table: TrackedTable,
   { storage, commitTs }: RowSource,

@@ -518,7 +518,7 @@ export class Subscription implements FeedSubscription {
   }
 }
 
-/** Throws ChangesGone if the safe point has passed changes that one of the parts has not delivered. */
+/** Throws ChangesCollectedError if the safe point has passed changes that one of the parts has not delivered. */
 function requireHistory(parts: readonly SubscribedRange[], safePoint: Ts): void {
   const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
   if (oldest < safePoint)

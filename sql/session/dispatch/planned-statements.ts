@@ -216,7 +216,7 @@ export class PlannedStatements {
     return isLong(statement) && this.#replans === 0 && !isSchemaChange(statement);
   }
 
-  /** Plans a long statement, and yields between the planning steps. Throws SchemaMoved. */
+  /** Plans a long statement, and yields between the planning steps. Throws SchemaChangedError. */
   #planWithYields(
     statement: Statement,
     source: Buffer,

@@ -99,7 +99,7 @@ export class PlanRunner {
   }
 
   /**
-   * Checks privileges and runs the plan. Throws SqlError, or SchemaMoved if the statement must be replanned, in which
+   * Checks privileges and runs the plan. Throws SqlError, or SchemaChangedError if the statement must be replanned, in which
    * case nothing was changed or sent.
    */
   run(

@@ -122,7 +122,7 @@ export class SessionFunctionsView implements SessionFunctions {
     return typedVariable(definition, value);
   }
 
-  /** Throws LogBehind the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
+  /** Throws BinlogLagError the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
   #requireLog(name: string): void {
     const { binlog } = this.#server;
     if (binlog !== undefined && GTID_SET_VARIABLES.has(name) && !this.#state.hasReadLog)

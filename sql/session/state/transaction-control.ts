@@ -238,7 +238,7 @@ export class TransactionControl implements StatementTransaction {
     return isExpression || this.mode.isolation === 'SERIALIZABLE';
   }
 
-  /** Returns `value` after a wait. Throws SchemaMoved if the schema has changed since the statement was planned. */
+  /** Returns `value` after a wait. Throws SchemaChangedError if the schema has changed since the statement was planned. */
   #checkSchemaVersion<T>(value: T): T {
     if (this.#settings.schema().version !== this.#statement.schemaVersion) throw new SchemaChangedError();
     return value;
