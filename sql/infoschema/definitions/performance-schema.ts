@@ -2,6 +2,17 @@
  * Definitions of the performance_schema tables other than the event tables, with MySQL's columns. See `parse-tables.ts`
  * for the format.
  */
+
+import {
+  MEMORY_TOTALS,
+  MISC_TIMERS,
+  READ_TIMERS,
+  STATEMENT_TOTALS,
+  TABLE_IO_TIMERS,
+  WAIT_TIMERS,
+  WRITE_TIMERS,
+} from './shared-columns.ts';
+
 export const PERFORMANCE_SCHEMA_TABLES = `
 accounts
   USER char(32) COLLATE utf8mb4_bin
@@ -69,54 +80,22 @@ file_instances
   OPEN_COUNT int unsigned NOT NULL
 file_summary_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  COUNT_MISC bigint unsigned NOT NULL
-  SUM_TIMER_MISC bigint unsigned NOT NULL
-  MIN_TIMER_MISC bigint unsigned NOT NULL
-  AVG_TIMER_MISC bigint unsigned NOT NULL
-  MAX_TIMER_MISC bigint unsigned NOT NULL
+  ${MISC_TIMERS}
 file_summary_by_instance
   FILE_NAME varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  COUNT_MISC bigint unsigned NOT NULL
-  SUM_TIMER_MISC bigint unsigned NOT NULL
-  MIN_TIMER_MISC bigint unsigned NOT NULL
-  AVG_TIMER_MISC bigint unsigned NOT NULL
-  MAX_TIMER_MISC bigint unsigned NOT NULL
+  ${MISC_TIMERS}
 global_status
   VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
@@ -182,68 +161,18 @@ log_status
 memory_summary_by_account_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_ALLOC bigint unsigned NOT NULL
-  COUNT_FREE bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
-  LOW_COUNT_USED bigint NOT NULL
-  CURRENT_COUNT_USED bigint NOT NULL
-  HIGH_COUNT_USED bigint NOT NULL
-  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
-  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
-  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
+  ${MEMORY_TOTALS}
 memory_summary_by_host_by_event_name
   HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_ALLOC bigint unsigned NOT NULL
-  COUNT_FREE bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
-  LOW_COUNT_USED bigint NOT NULL
-  CURRENT_COUNT_USED bigint NOT NULL
-  HIGH_COUNT_USED bigint NOT NULL
-  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
-  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
-  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
+  ${MEMORY_TOTALS}
 memory_summary_by_thread_by_event_name
   THREAD_ID bigint unsigned NOT NULL
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_ALLOC bigint unsigned NOT NULL
-  COUNT_FREE bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
-  LOW_COUNT_USED bigint NOT NULL
-  CURRENT_COUNT_USED bigint NOT NULL
-  HIGH_COUNT_USED bigint NOT NULL
-  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
-  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
-  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
+  ${MEMORY_TOTALS}
 memory_summary_by_user_by_event_name
   USER char(32) COLLATE utf8mb4_bin
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_ALLOC bigint unsigned NOT NULL
-  COUNT_FREE bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
-  LOW_COUNT_USED bigint NOT NULL
-  CURRENT_COUNT_USED bigint NOT NULL
-  HIGH_COUNT_USED bigint NOT NULL
-  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
-  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
-  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
+  ${MEMORY_TOTALS}
 memory_summary_global_by_event_name
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_ALLOC bigint unsigned NOT NULL
-  COUNT_FREE bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
-  LOW_COUNT_USED bigint NOT NULL
-  CURRENT_COUNT_USED bigint NOT NULL
-  HIGH_COUNT_USED bigint NOT NULL
-  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
-  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
-  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
+  ${MEMORY_TOTALS}
 metadata_locks
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
@@ -264,11 +193,7 @@ objects_summary_global_by_type
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
 performance_timers
   TIMER_NAME enum('CYCLE','NANOSECOND','MICROSECOND','MILLISECOND','THREAD_CPU') COLLATE utf8mb4_0900_ai_ci NOT NULL
   TIMER_FREQUENCY bigint
@@ -295,29 +220,7 @@ prepared_statements_instances
   MIN_TIMER_EXECUTE bigint unsigned NOT NULL
   AVG_TIMER_EXECUTE bigint unsigned NOT NULL
   MAX_TIMER_EXECUTE bigint unsigned NOT NULL
-  SUM_LOCK_TIME bigint unsigned NOT NULL
-  SUM_ERRORS bigint unsigned NOT NULL
-  SUM_WARNINGS bigint unsigned NOT NULL
-  SUM_ROWS_AFFECTED bigint unsigned NOT NULL
-  SUM_ROWS_SENT bigint unsigned NOT NULL
-  SUM_ROWS_EXAMINED bigint unsigned NOT NULL
-  SUM_CREATED_TMP_DISK_TABLES bigint unsigned NOT NULL
-  SUM_CREATED_TMP_TABLES bigint unsigned NOT NULL
-  SUM_SELECT_FULL_JOIN bigint unsigned NOT NULL
-  SUM_SELECT_FULL_RANGE_JOIN bigint unsigned NOT NULL
-  SUM_SELECT_RANGE bigint unsigned NOT NULL
-  SUM_SELECT_RANGE_CHECK bigint unsigned NOT NULL
-  SUM_SELECT_SCAN bigint unsigned NOT NULL
-  SUM_SORT_MERGE_PASSES bigint unsigned NOT NULL
-  SUM_SORT_RANGE bigint unsigned NOT NULL
-  SUM_SORT_ROWS bigint unsigned NOT NULL
-  SUM_SORT_SCAN bigint unsigned NOT NULL
-  SUM_NO_INDEX_USED bigint unsigned NOT NULL
-  SUM_NO_GOOD_INDEX_USED bigint unsigned NOT NULL
-  SUM_CPU_TIME bigint unsigned NOT NULL
-  MAX_CONTROLLED_MEMORY bigint unsigned NOT NULL
-  MAX_TOTAL_MEMORY bigint unsigned NOT NULL
-  COUNT_SECONDARY bigint unsigned NOT NULL
+  ${STATEMENT_TOTALS}
 processlist
   ID bigint unsigned NOT NULL
   USER varchar(32) COLLATE utf8mb4_0900_ai_ci
@@ -539,53 +442,21 @@ socket_instances
   STATE enum('IDLE','ACTIVE') COLLATE utf8mb4_0900_ai_ci NOT NULL
 socket_summary_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
-  COUNT_MISC bigint unsigned NOT NULL
-  SUM_TIMER_MISC bigint unsigned NOT NULL
-  MIN_TIMER_MISC bigint unsigned NOT NULL
-  AVG_TIMER_MISC bigint unsigned NOT NULL
-  MAX_TIMER_MISC bigint unsigned NOT NULL
+  ${MISC_TIMERS}
 socket_summary_by_instance
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
-  COUNT_MISC bigint unsigned NOT NULL
-  SUM_TIMER_MISC bigint unsigned NOT NULL
-  MIN_TIMER_MISC bigint unsigned NOT NULL
-  AVG_TIMER_MISC bigint unsigned NOT NULL
-  MAX_TIMER_MISC bigint unsigned NOT NULL
+  ${MISC_TIMERS}
 status_by_account
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
@@ -617,99 +488,21 @@ table_io_waits_summary_by_index_usage
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
   INDEX_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
-  COUNT_FETCH bigint unsigned NOT NULL
-  SUM_TIMER_FETCH bigint unsigned NOT NULL
-  MIN_TIMER_FETCH bigint unsigned NOT NULL
-  AVG_TIMER_FETCH bigint unsigned NOT NULL
-  MAX_TIMER_FETCH bigint unsigned NOT NULL
-  COUNT_INSERT bigint unsigned NOT NULL
-  SUM_TIMER_INSERT bigint unsigned NOT NULL
-  MIN_TIMER_INSERT bigint unsigned NOT NULL
-  AVG_TIMER_INSERT bigint unsigned NOT NULL
-  MAX_TIMER_INSERT bigint unsigned NOT NULL
-  COUNT_UPDATE bigint unsigned NOT NULL
-  SUM_TIMER_UPDATE bigint unsigned NOT NULL
-  MIN_TIMER_UPDATE bigint unsigned NOT NULL
-  AVG_TIMER_UPDATE bigint unsigned NOT NULL
-  MAX_TIMER_UPDATE bigint unsigned NOT NULL
-  COUNT_DELETE bigint unsigned NOT NULL
-  SUM_TIMER_DELETE bigint unsigned NOT NULL
-  MIN_TIMER_DELETE bigint unsigned NOT NULL
-  AVG_TIMER_DELETE bigint unsigned NOT NULL
-  MAX_TIMER_DELETE bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${TABLE_IO_TIMERS}
 table_io_waits_summary_by_table
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
-  COUNT_FETCH bigint unsigned NOT NULL
-  SUM_TIMER_FETCH bigint unsigned NOT NULL
-  MIN_TIMER_FETCH bigint unsigned NOT NULL
-  AVG_TIMER_FETCH bigint unsigned NOT NULL
-  MAX_TIMER_FETCH bigint unsigned NOT NULL
-  COUNT_INSERT bigint unsigned NOT NULL
-  SUM_TIMER_INSERT bigint unsigned NOT NULL
-  MIN_TIMER_INSERT bigint unsigned NOT NULL
-  AVG_TIMER_INSERT bigint unsigned NOT NULL
-  MAX_TIMER_INSERT bigint unsigned NOT NULL
-  COUNT_UPDATE bigint unsigned NOT NULL
-  SUM_TIMER_UPDATE bigint unsigned NOT NULL
-  MIN_TIMER_UPDATE bigint unsigned NOT NULL
-  AVG_TIMER_UPDATE bigint unsigned NOT NULL
-  MAX_TIMER_UPDATE bigint unsigned NOT NULL
-  COUNT_DELETE bigint unsigned NOT NULL
-  SUM_TIMER_DELETE bigint unsigned NOT NULL
-  MIN_TIMER_DELETE bigint unsigned NOT NULL
-  AVG_TIMER_DELETE bigint unsigned NOT NULL
-  MAX_TIMER_DELETE bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${TABLE_IO_TIMERS}
 table_lock_waits_summary_by_table
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  COUNT_STAR bigint unsigned NOT NULL
-  SUM_TIMER_WAIT bigint unsigned NOT NULL
-  MIN_TIMER_WAIT bigint unsigned NOT NULL
-  AVG_TIMER_WAIT bigint unsigned NOT NULL
-  MAX_TIMER_WAIT bigint unsigned NOT NULL
-  COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  ${WAIT_TIMERS}
+  ${READ_TIMERS}
+  ${WRITE_TIMERS}
   COUNT_READ_NORMAL bigint unsigned NOT NULL
   SUM_TIMER_READ_NORMAL bigint unsigned NOT NULL
   MIN_TIMER_READ_NORMAL bigint unsigned NOT NULL
