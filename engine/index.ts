@@ -154,12 +154,15 @@ export type {
   ParameterExpression,
 } from './expression/expression.ts';
 export { operandsOf } from './expression/expression.ts';
-export { foldConstants } from './expression/fold.ts';
+export { evaluateQuietly, foldConstants } from './expression/fold.ts';
 export { type ComparisonOperator, compareRows } from './expression/functions/comparison.ts';
+export { DATE_SUM_SIGNS } from './expression/functions/date-arithmetic.ts';
+export { MAX_UNIX_SECONDS, zoneNamed } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
 export { type LikePiece, likeMatcher, likePieces, nameMatcher } from './expression/functions/like.ts';
+export { roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
@@ -187,6 +190,7 @@ export {
   withNullable,
   yearType,
 } from './expression/result-types.ts';
+export { type Interval, simpleInterval } from './expression/temporal/interval.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
 export { aggregateTypes, castToAggregated, castToResultColumn, withAllDigits } from './expression/type-aggregation.ts';
 export {
@@ -262,6 +266,7 @@ export {
   clockText,
   DateTime,
   daysInMonth,
+  EPOCH_DAY_NUMBER,
   MICROS_PER_DAY,
   MICROS_PER_HOUR,
   MICROS_PER_MINUTE,

@@ -1,6 +1,7 @@
 /** Constant folding: calls whose arguments are all constants become constants. */
 
 import { isBug } from '../../base/index.ts';
+import type { Datum } from '../types/datum.ts';
 import { convertsWithoutWarning, isBeyondBigint } from './cast/cast.ts';
 import { coercibilityOf } from './collation-aggregation.ts';
 import { compileExpression } from './compile.ts';
@@ -26,6 +27,13 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   const call = changed ? { ...expression, args } : expression;
   if (functionTraits(call.name).volatility !== 'immutable' || !args.every((arg) => arg.kind === 'constant'))
     return call;
+  const value = evaluateQuietly(call, context);
+  return value === undefined ? call : { kind: 'constant', value, type: call.type, coercibility: coercibilityOf(call) };
+}
+
+/** Returns the value of an expression without columns, or undefined if it warns or fails. Nothing is reported. */
+export function evaluateQuietly(expression: Expression, context: EvaluationContext): Datum | undefined {
+  if (expression.kind === 'constant') return expression.value;
   let warned = false;
   const quiet = deriveEvaluation(context, {
     hear: () => {
@@ -33,12 +41,11 @@ export function foldConstants(expression: Expression, context: EvaluationContext
     },
   });
   try {
-    const value = compileExpression(call).evaluateRow(NO_ROW, quiet);
-    if (warned) return call;
-    return { kind: 'constant', value, type: call.type, coercibility: coercibilityOf(call) };
+    const value = compileExpression(expression).evaluateRow(NO_ROW, quiet);
+    return warned ? undefined : value;
   } catch (error) {
     if (isBug(error)) throw error;
-    return call;
+    return undefined;
   }
 }
 

@@ -13,7 +13,7 @@ export const MICROS_PER_DAY = 24 * MICROS_PER_HOUR;
 
 const DAYS_IN_MONTH = [0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 /** TO_DAYS('1970-01-01'). */
-const EPOCH_DAY_NUMBER = 719_528;
+export const EPOCH_DAY_NUMBER = 719_528;
 /** TO_DAYS('9999-12-31'). */
 const MAX_DAY_NUMBER = 3_652_424;
 const FRACTION_UNITS = [1_000_000, 100_000, 10_000, 1_000, 100, 10, 1];

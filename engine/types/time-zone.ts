@@ -15,8 +15,6 @@ export interface TimeZone {
   toUtcMicros(localMicros: number): number;
   /** Returns the `DateTime.repeatSeconds` of the local time at an instant. */
   repeatSecondsAt(utcMicros: number): number;
-  /** Returns whether any instant in the closed range has a local time that occurred before. */
-  repeatsBetween(fromUtcMicros: number, toUtcMicros: number): boolean;
 }
 
 const MICROS_PER_SECOND = 1_000_000;
@@ -44,10 +42,6 @@ class FixedTimeZone implements TimeZone {
 
   repeatSecondsAt(): number {
     return 0;
-  }
-
-  repeatsBetween(): boolean {
-    return false;
   }
 }
 
@@ -84,16 +78,6 @@ class NamedTimeZone implements TimeZone {
   repeatSecondsAt(utcMicros: number): number {
     const seconds = Math.floor(utcMicros / MICROS_PER_SECOND);
     return Math.max(0, this.#transitionAt(seconds).repeatsUntil - seconds) | 0;
-  }
-
-  repeatsBetween(fromUtcMicros: number, toUtcMicros: number): boolean {
-    const first = Math.floor(fromUtcMicros / MICROS_PER_SECOND);
-    for (let seconds = Math.floor(toUtcMicros / MICROS_PER_SECOND); seconds >= first; ) {
-      const { from, repeatsUntil } = this.#transitionAt(seconds);
-      if (repeatsUntil > Math.max(from, first)) return true;
-      seconds = from - 1;
-    }
-    return false;
   }
 
   /** Returns the last transition that is not after the instant. */

@@ -42,6 +42,9 @@ import { isTemporal } from './type-groups.ts';
 
 type Int = number | bigint;
 
+/** The functions that add an interval to a date, or subtract one. */
+export const DATE_SUM_SIGNS: Readonly<Record<string, 1 | -1>> = { date_add: 1, adddate: 1, date_sub: -1, subdate: -1 };
+
 function unitOf(expression: Expression | undefined): string {
   return expression?.kind === 'constant' ? String(expression.value).toLowerCase() : 'day';
 }
@@ -319,10 +322,7 @@ function checkedPeriod(name: string, period: Int): number {
 }
 
 export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
-  dateSum('date_add', 1),
-  dateSum('adddate', 1),
-  dateSum('date_sub', -1),
-  dateSum('subdate', -1),
+  ...Object.entries(DATE_SUM_SIGNS).map(([name, sign]) => dateSum(name, sign)),
   timestampAdd,
   timestampDiff,
   scalar({

@@ -119,7 +119,7 @@ const strToDate = scalar({
 });
 
 /** In January 3001. Fractions are converted separately, because a double cannot hold that many microseconds. */
-const MAX_UNIX_SECONDS = 32_536_771_199;
+export const MAX_UNIX_SECONDS = 32_536_771_199;
 
 /** FROM_UNIXTIME(seconds [, format]). */
 const fromUnixTime: FunctionDefinition = {
@@ -281,7 +281,7 @@ const timestamp = scalar({
 const OFFSET = /^([+-])(\d{1,2}):(\d{2})$/;
 
 /** Resolves a time zone given as a fixed offset, as SYSTEM, or by a name that the host knows. */
-function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefined {
+export function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefined {
   const offset = OFFSET.exec(name);
   if (offset !== null) {
     const seconds = (Number(offset[2]) * 3600 + Number(offset[3]) * 60) * (offset[1] === '-' ? -1 : 1);

@@ -103,7 +103,7 @@ function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal
 }
 
 /** Rounds a double to `digits` decimal places. Like rint(), it rounds the scaled value half to even. */
-function roundDouble(value: number, digits: number, truncate: boolean): number {
+export function roundDouble(value: number, digits: number, truncate: boolean): number {
   const power = 10 ** Math.abs(digits);
   if (digits >= 0) {
     const scaled = value * power;

@@ -10,13 +10,11 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
-  isPure,
 } from '../../../engine/index.ts';
-import { conjuncts } from '../../planning/plan/expressions.ts';
+import { conjuncts, isExecutionConstant, isVolatile } from '../../planning/plan/expressions.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { type NumberForm, numberFormOf } from '../storage/number-form.ts';
-import { isRowIndependent, raisesNoWarnings } from './fixed.ts';
-import { comparableNumber } from './form.ts';
+import { raisesNoWarnings } from './fixed.ts';
+import { comparableNumber, type OrderedForm, storedFormOf } from './form.ts';
 
 /** One end of a range. NaN stands for NULL and matches nothing. */
 export interface Bound {
@@ -54,13 +52,9 @@ export function columnPredicatesOf(
   return predicates;
 }
 
-/**
- * Returns undefined for the hidden row id, and for a TIMESTAMP, which is stored in UTC but compared in the session's
- * time zone.
- */
+/** Returns undefined for the hidden row id. */
 export function columnAt({ table, offsets }: PhysicalScan, index: number): ColumnInfo | undefined {
-  const column = table.columns[offsets[index]!];
-  return column?.type.name === 'timestamp' ? undefined : column;
+  return table.columns[offsets[index]!];
 }
 
 function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationContext): ColumnPredicate | undefined {
@@ -68,9 +62,9 @@ function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationConte
   const [index] = columns;
   const column = index === undefined || columns.length > 1 ? undefined : columnAt(plan, index);
   if (index === undefined || column === undefined) return undefined;
-  const form = numberFormOf(column.type);
+  const form = storedFormOf(column.type, evaluation.timeZone);
   if (form !== undefined) return numericPredicateOf(call, column, form, evaluation);
-  if (column.type.class !== 'string' || !isPure(call)) return undefined;
+  if (column.type.class !== 'string' || isVolatile(call)) return undefined;
   const row = new Array<Datum>(index + 1).fill(null);
   const passes = (text: Datum): boolean => {
     row[index] = text;
@@ -83,7 +77,7 @@ function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationConte
 function numericPredicateOf(
   { name, args }: Call,
   column: ColumnInfo,
-  form: NumberForm,
+  form: OrderedForm,
   evaluation: EvaluationContext,
 ): ColumnPredicate | undefined {
   const [first, second] = args;
@@ -92,15 +86,15 @@ function numericPredicateOf(
     comparableNumber(form, compileExpression(fixed).evaluateRow(NO_ROW, evaluation));
   if (name === 'in') {
     const items = args.slice(1);
-    const isPlain = first.kind === 'column' && items.every(isRowIndependent);
+    const isPlain = first.kind === 'column' && items.every(isExecutionConstant);
     return isPlain
       ? { column, kind: 'members', members: items.map((item) => numberOf(item) ?? Number.NaN) }
       : undefined;
   }
-  const [value, operator, fixed] = isRowIndependent(first)
+  const [value, operator, fixed] = isExecutionConstant(first)
     ? [second, MIRRORED[name], first]
     : [first, MIRRORED[name] && name, second];
-  if (operator === undefined || value.kind !== 'column' || !isRowIndependent(fixed)) return undefined;
+  if (operator === undefined || value.kind !== 'column' || !isExecutionConstant(fixed)) return undefined;
   const number = numberOf(fixed);
   if (number === undefined) return undefined;
   if (operator === '<>') return { column, kind: 'other than', number };

@@ -1,39 +1,43 @@
 /** Properties of expressions that decide when a loop may evaluate them. */
 
 import {
+  type CallExpression,
   compileExpression,
-  type Datum,
   type EvaluationContext,
   type Expression,
-  foldConstants,
-  isPure,
+  evaluateQuietly,
 } from '../../../engine/index.ts';
-import { rewrite } from '../../planning/plan/expressions.ts';
+import { isExecutionConstant, rewrite } from '../../planning/plan/expressions.ts';
 
-const NO_ROW: readonly Datum[] = [];
-
-/** Returns whether the expression refers to no column and has the same value for all rows. */
-export function isRowIndependent(expression: Expression): boolean {
-  if (expression.kind === 'column') return false;
-  return expression.kind !== 'call' || (expression.args.every(isRowIndependent) && isPure(expression));
-}
+/**
+ * The functions that cannot warn or fail if their arguments do not. The row engine does not mark them as quiet, because
+ * they are too slow to evaluate for rows that do not need them.
+ */
+const QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'week', 'yearweek', 'hour', 'minute', 'second', 'extract', 'to_days', 'to_seconds', 'datediff', 'timestampdiff', 'date_format', 'unix_timestamp', 'from_unixtime', 'convert_tz', 'lower', 'upper', 'left', 'right', 'substring', 'substring_index']); // biome-ignore format: a plain list
 
 /** Returns whether the expression can neither warn nor fail for any row. Constant parts are evaluated to find out. */
 export function raisesNoWarnings(expression: Expression, evaluation: EvaluationContext): boolean {
   if (compileExpression(expression).quiet) return true;
-  const known = rewrite(expression, (node): Expression | undefined => {
-    if (node.kind !== 'parameter' || evaluation.parameterErrors?.has(node.index) === true) return undefined;
-    return { kind: 'constant', value: compileExpression(node).evaluateRow(NO_ROW, evaluation), type: node.type };
+  let mayWarn = false;
+  // The parts that are decided here are replaced, and the row engine judges the rest.
+  const rest = rewrite(expression, (node): Expression | undefined => {
+    if (node.kind === 'constant') return node;
+    if (isExecutionConstant(node)) {
+      const value = evaluateQuietly(node, evaluation);
+      mayWarn ||= value === undefined;
+      return { kind: 'constant', value: value ?? null, type: node.type };
+    }
+    if (node.kind !== 'call' || !isQuietCall(node)) return undefined;
+    mayWarn ||= !node.args.every((arg) => raisesNoWarnings(arg, evaluation));
+    return { kind: 'column', index: 0, name: node.name, type: node.type };
   });
-  return compileExpression(rewrite(foldConstants(known, evaluation), withoutLike)).quiet;
+  return !mayWarn && compileExpression(rest).quiet;
 }
 
-/**
- * Replaces a column's LIKE with a constant pattern, which cannot warn, by a column of its type. The engine does not mark
- * it as quiet, because it is too slow to evaluate for rows that do not need it.
- */
-function withoutLike(node: Expression): Expression | undefined {
-  if (node.kind !== 'call' || node.name !== 'like' || node.args.length > 2) return undefined;
-  const [text, pattern] = node.args;
-  return text?.kind === 'column' && pattern?.kind === 'constant' ? { ...text, type: node.type } : undefined;
+function isQuietCall({ name, args, type }: CallExpression): boolean {
+  const [first, second] = args;
+  if (name === 'like') return args.length === 2 && isExecutionConstant(second!);
+  if (name === 'date') return first?.kind === 'column' && first.type.name === 'timestamp';
+  if (name === 'cast') return first?.type.class === 'datetime' && (type.class === 'datetime' || type.class === 'time');
+  return QUIET_FUNCTIONS.has(name);
 }

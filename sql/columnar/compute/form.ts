@@ -11,6 +11,9 @@ import {
   datumBytes,
   type FieldType,
   type MemoryTracker,
+  type TimeZone,
+  timestampFromUtc,
+  timestampToUtc,
 } from '../../../engine/index.ts';
 import {
   dateOrigin,
@@ -30,7 +33,17 @@ export interface ValuePool {
   readonly hasManyBlocks?: boolean;
 }
 
-export type Form = NumberForm | { readonly kind: 'id'; readonly values: ValuePool };
+/** A TIMESTAMP as it is stored, in UTC, for a session in another zone. It is converted only where its local time is read. */
+export interface InstantForm {
+  readonly kind: 'instant';
+  readonly digits: number;
+  readonly zone: TimeZone;
+}
+
+/** The forms whose numbers are ordered like their values. */
+export type OrderedForm = NumberForm | InstantForm;
+
+export type Form = OrderedForm | { readonly kind: 'id'; readonly values: ValuePool };
 
 export const NO_ID = -1;
 
@@ -52,11 +65,32 @@ export function formOf(type: FieldType, list: () => ValueList): Form {
   return numberFormOf(type) ?? { kind: 'id', values: list() };
 }
 
+/** Returns what the stored numbers of a column mean in a session's time zone. */
+export function storedFormOf(type: FieldType, zone: TimeZone): OrderedForm | undefined {
+  const isUtc = zone.isFixed && zone.offsetSecondsAt(0) === 0;
+  return type.name === 'timestamp' && !isUtc ? { kind: 'instant', digits: type.scale, zone } : numberFormOf(type);
+}
+
+function utcFormOf({ digits }: InstantForm): NumberForm {
+  return { kind: 'datetime', digits };
+}
+
+/** Returns undefined if no instant has this local time. */
+function utcOf({ zone }: InstantForm, local: DateTime): DateTime | undefined {
+  if (local.hasZeroPart) return local.isZero ? local : undefined;
+  const utc = timestampToUtc(local, zone);
+  return timestampFromUtc(utc, zone).equals(local) ? utc : undefined;
+}
+
 /** Returns a function that decodes a number to its SQL value, including NULL. */
 export function boxOf(form: Form): (number: number) => Datum {
   if (form.kind === 'id') {
     const { values } = form;
     return (id) => (id < 0 ? null : values.at(id));
+  }
+  if (form.kind === 'instant') {
+    const toUtc = fromNumber(utcFormOf(form));
+    return (number) => (Number.isNaN(number) ? null : timestampFromUtc(toUtc(number) as DateTime, form.zone));
   }
   const toValue = fromNumber(form);
   return (number) => (Number.isNaN(number) ? null : toValue(number));
@@ -71,7 +105,7 @@ export function unboxTo(form: Form): (value: Datum) => number {
   }
   return (value) => {
     if (value === null) return Number.NaN;
-    const number = toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value);
+    const number = encoded(form, value);
     if (number === undefined) throw new Unsupported('the value has no exact numeric encoding');
     return number;
   };
@@ -80,7 +114,14 @@ export function unboxTo(form: Form): (value: Datum) => number {
 /** Returns whether `unboxTo` accepts the value. */
 export function hasEncoding(form: Form, value: Datum): boolean {
   if (value === null || form.kind === 'id') return true;
-  return toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value) !== undefined;
+  return encoded(form, value) !== undefined;
+}
+
+function encoded(form: OrderedForm, value: Datum): number | undefined {
+  if (form.kind !== 'instant')
+    return toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value);
+  const utc = utcOf(form, value as DateTime);
+  return utc && toNumber(utcFormOf(form), utc);
 }
 
 function atScale(value: Decimal, scale: number): Decimal {
@@ -127,10 +168,11 @@ export class ValueList implements ValuePool {
 }
 
 /**
- * Returns a value that compares with encoded numbers as `value` does. A TIMESTAMP in the second occurrence of a period
- * equals none of them, and sorts just before the period's end.
+ * Returns a value that compares with numbers of `form` as `value` does. A TIMESTAMP in the second occurrence of a period
+ * equals no local time, and sorts just before the period's end.
  */
-export function toNumericOperand(value: Datum, type: FieldType): Datum {
+export function toNumericOperand(value: Datum, type: FieldType, form: OrderedForm): Datum {
+  if (form.kind === 'instant') return value;
   if (value === null || type.name !== 'timestamp' || (value as DateTime).repeatSeconds === 0) return value;
   return (value as DateTime).repeatEnd().plus(0, -0.5) ?? value;
 }
@@ -154,10 +196,14 @@ export function flooredInteger(form: NumberForm, value: Datum): { readonly floor
 
 /**
  * Encodes a constant for comparison with numbers of `form`. If it has no exact encoding, returns a number between its
- * two neighbours, or undefined if a double has none. Beyond the safe integers, the result is rounded.
+ * two neighbours, or undefined if there is none. Beyond the safe integers, the result is rounded.
  */
-export function comparableNumber(form: NumberForm, value: Datum): number | undefined {
+export function comparableNumber(form: OrderedForm, value: Datum): number | undefined {
   if (value === null) return Number.NaN;
+  if (form.kind === 'instant') {
+    const utc = utcOf(form, value as DateTime);
+    return utc && comparableNumber(utcFormOf(form), utc);
+  }
   if (form.kind === 'real' || typeof value === 'number') return Number(value);
   const { floor, isExact } = flooredInteger(form, value);
   const number = Number(floor);

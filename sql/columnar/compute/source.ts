@@ -4,13 +4,13 @@
  */
 
 import { assert, lowerBound } from '../../../base/index.ts';
-import { type ColumnInfo, type DateTime, type Datum, type TimeZone, timestampFromUtc } from '../../../engine/index.ts';
+import type { ColumnInfo, TimeZone } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../storage/number-form.ts';
+import { numberFormOf, toNumber } from '../storage/number-form.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
 import { BLOCK_IDS, type ColumnReader, valuesReader } from './column-reader.ts';
-import { type Form, formOf, Unsupported, unboxTo } from './form.ts';
+import { type Form, storedFormOf, Unsupported } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
 import type { RuntimeFilter } from './runtime-filter.ts';
@@ -168,48 +168,29 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Col
   const isMissing = present.length < parts.length;
   const missing = isMissing ? (column.originDefault ?? null) : undefined;
   const numbers = present.filter((part) => part.kind === 'numbers');
-  const form = numberFormOf(column.type);
-  const fits =
-    form !== undefined && (missing === undefined || missing === null || toNumber(form, missing) !== undefined);
-  if (fits && numbers.length === present.length && !mayRepeat(column, form, numbers, zone))
-    return numbersColumn(column, numbers, missing, zone);
+  const [stored, form] = [numberFormOf(column.type), storedFormOf(column.type, zone)];
+  const missingNumber = missing === undefined || missing === null ? Number.NaN : stored && toNumber(stored, missing);
+  if (form !== undefined && missingNumber !== undefined && numbers.length === present.length)
+    return numbersColumn(column, form, numbers, isMissing ? missingNumber : undefined);
   // Limbs cannot be converted to the session's time zone.
-  const wide = column.type.name === 'timestamp' ? undefined : wideReader(column, view.blocks);
+  const wide = form?.kind === 'instant' ? undefined : wideReader(column, view.blocks);
   return wide ?? textReader(column, view.blocks) ?? valuesReader(column, view.blocks, zone);
 }
 
-/** Returns whether the column may hold the second occurrence of a local time, which has no numeric encoding. */
-function mayRepeat(column: ColumnInfo, form: NumberForm, parts: readonly NumbersSummary[], zone: TimeZone): boolean {
-  if (column.type.name !== 'timestamp' || zone.isFixed) return false;
-  const toValue = fromNumber(form);
-  const instant = (utc: Datum): number => Math.max(0, (utc as DateTime).toEpochMicros());
-  if (column.originDefault && zone.repeatSecondsAt(instant(column.originDefault)) > 0) return true;
-  return parts.some(
-    ({ least, greatest }) =>
-      least <= greatest && zone.repeatsBetween(instant(toValue(least)), instant(toValue(greatest))),
-  );
-}
-
+/** `missing` is the value in the blocks that lack the column, if there are any. */
 function numbersColumn(
   column: ColumnInfo,
+  form: Form,
   parts: readonly NumbersSummary[],
-  missing: Datum | undefined,
-  zone: TimeZone,
+  missing: number | undefined,
 ): ColumnReader {
-  const form = formOf(column.type, () => {
-    throw new Unsupported('the column has no numeric encoding');
-  });
-  const isLocal = column.type.name === 'timestamp';
-  const local = (value: Datum): Datum =>
-    value === null || !isLocal ? value : timestampFromUtc(value as DateTime, zone);
-  const missingNumber = missing === undefined ? Number.NaN : unboxTo(form)(local(missing));
-  const known = missing === undefined || missing === null ? [] : [missingNumber];
+  const known = missing === undefined || Number.isNaN(missing) ? [] : [missing];
   return {
     shape: {
       form,
-      nullable: missing === null || parts.some(({ hasNulls }) => hasNulls),
-      least: isLocal ? Number.NEGATIVE_INFINITY : Math.min(...parts.map(({ least }) => least), ...known),
-      greatest: isLocal ? Number.POSITIVE_INFINITY : Math.max(...parts.map(({ greatest }) => greatest), ...known),
+      nullable: Number.isNaN(missing) || parts.some(({ hasNulls }) => hasNulls),
+      least: Math.min(...parts.map(({ least }) => least), ...known),
+      greatest: Math.max(...parts.map(({ greatest }) => greatest), ...known),
     },
     inBlock: (block) => {
       const part = block.part(column.id);
@@ -218,25 +199,9 @@ function numbersColumn(
       return { loading: `${values.constructor.name}${nulls === undefined ? '' : ' or null'}`, values, nulls };
     },
     load: (writer, loading, { values, nulls }) => {
-      if (loading === 'missing') return writer.constant(column, 'missing', () => missingNumber);
-      const code = loading.endsWith('null') ? `(${nulls()}[i] === 1 ? NaN : ${values()}[i])` : `${values()}[i]`;
-      return isLocal ? `${writer.constant(column, 'zone', () => zoneShift(form, zone))}(${code})` : code;
+      if (loading === 'missing') return writer.constant(column, 'missing', () => missing);
+      return loading.endsWith('null') ? `(${nulls()}[i] === 1 ? NaN : ${values()}[i])` : `${values()}[i]`;
     },
-  };
-}
-
-/** Caches the last conversion, because consecutive rows often have the same value. */
-function zoneShift(form: Form, zone: TimeZone): (number: number) => number {
-  if (form.kind !== 'datetime') throw new Unsupported('the TIMESTAMP column has no numeric encoding');
-  const toValue = fromNumber(form);
-  const numberOf = unboxTo(form);
-  let [last, shifted] = [Number.NaN, Number.NaN];
-  return (number) => {
-    if (number === last) return shifted;
-    if (Number.isNaN(number)) return number;
-    last = number;
-    shifted = numberOf(timestampFromUtc(toValue(number) as DateTime, zone));
-    return shifted;
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Compiles expressions to JavaScript over numerically encoded values. It tries arithmetic on single numbers first, then
- * arithmetic on limbs, and otherwise calls the engine's ordinary functions. The parts are in `terms/` and `wide/`.
+ * arithmetic on limbs, and otherwise calls the engine's ordinary functions. The parts are in `terms/`, `time/` and `wide/`.
  */
 
 import {
@@ -8,16 +8,16 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
-  isPure,
+  evaluateQuietly,
 } from '../../../engine/index.ts';
+import { isExecutionConstant } from '../../planning/plan/expressions.ts';
 import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
-import { isRowIndependent, raisesNoWarnings } from './fixed.ts';
 import { type Form, formOf, NO_ID, ValueList, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
-import { boxedTerm, boxedWide, isMemoized, tableOf } from './terms/boxed.ts';
+import { memoKeyOf } from './memo/memo-key.ts';
+import { boxedTerm, boxedWide, hasResultTable } from './terms/boxed.ts';
 import { CHOICES, choice } from './terms/choices.ts';
-import { condition, isCondition } from './terms/conditions.ts';
-import { dateCall } from './terms/dates.ts';
+import { comparisonValue, condition, isCondition } from './terms/conditions.ts';
 import { numericCall } from './terms/numbers.ts';
 import {
   type Columns,
@@ -30,6 +30,9 @@ import {
 } from './terms/term-code.ts';
 import { textCall } from './terms/texts.ts';
 import { TextConstant } from './text/joined-texts.ts';
+import { dateArithmeticCall } from './time/date-arithmetic.ts';
+import { datePartCall } from './time/date-parts.ts';
+import { zoneConversionCall } from './time/zone-conversions.ts';
 import {
   evaluated,
   normalized,
@@ -121,7 +124,7 @@ export class TermWriter {
     const context = this.#context;
     const term = hasAllDigits(expression) ? context.tryTerm(expression) : undefined;
     if (term !== undefined) return this.#bound(term);
-    const values = context.list(expression, tableOf(context, expression) === undefined);
+    const values = context.list(expression, !hasResultTable(context, expression));
     return this.#bound(boxedTerm(context, expression, { kind: 'id', values }));
   }
 
@@ -153,6 +156,7 @@ class Compiler implements TermContext {
   readonly #scope: string;
   /** An expression may be tried in several ways, each of which tries its arguments. */
   readonly #terms = new Map<Expression, Tried<Term>>();
+  readonly #memoized = new Map<Expression, Tried<Term>>();
   readonly #wides = new Map<Expression, Tried<Wide>>();
 
   constructor(writer: KernelWriter, columns: Columns, evaluation: EvaluationContext, scope: string) {
@@ -173,7 +177,16 @@ class Compiler implements TermContext {
 
   fixedValue(expression: Expression): Datum {
     if (expression.kind === 'constant') return expression.value;
-    return this.shared(expression, 'fixed', () => compiledOf(expression).evaluateRow(NO_ROW, this.evaluation));
+    return (
+      this.quietValue(expression) ??
+      this.shared(expression, 'fixed', () => compiledOf(expression).evaluateRow(NO_ROW, this.evaluation))
+    );
+  }
+
+  quietValue(expression: Expression): Datum | undefined {
+    if (expression.kind === 'constant') return expression.value;
+    if (!isExecutionConstant(expression)) return undefined;
+    return this.shared(expression, 'quiet', () => evaluateQuietly(expression, this.evaluation));
   }
 
   condition(expression: Expression, wanted: boolean): string {
@@ -204,7 +217,7 @@ class Compiler implements TermContext {
   tryTerm(expression: Expression): Term | undefined {
     if (expression.kind === 'column') return this.columns[expression.index]!();
     return this.#once(this.#terms, expression, () => {
-      if (this.#isConstant(expression)) return this.#constantTerm(expression);
+      if (this.quietValue(expression) !== undefined) return this.#constantTerm(expression);
       return expression.kind === 'call' ? this.#call(expression) : undefined;
     });
   }
@@ -212,10 +225,15 @@ class Compiler implements TermContext {
   operand(expression: Expression): Term | undefined {
     const term = this.tryTerm(expression);
     if (term !== undefined || expression.kind !== 'call') return term;
-    const { class: typeClass, length, scale } = expression.type;
-    const isShort = typeClass === 'int' && length > 0 && length <= SHORT_DIGITS;
-    if (!(isShort || (typeClass === 'datetime' && scale <= 4)) || !isMemoized(this, expression)) return undefined;
-    return boxedTerm(this, expression, this.formOf(expression), isShort ? 10 ** (length + 1) : undefined);
+    return this.#once(this.#memoized, expression, () => {
+      const { class: typeClass, length, scale } = expression.type;
+      const isShortInteger = typeClass === 'int' && length > 0 && length <= SHORT_DIGITS;
+      const isShortDecimal = typeClass === 'decimal' && expression.name === 'cast as' && length < SAFE_DIGITS;
+      const most = isShortInteger || isShortDecimal ? 10 ** (length + 1) : undefined;
+      const isNumber = most !== undefined || typeClass === 'real' || (typeClass === 'datetime' && scale <= 4);
+      if (!isNumber || memoKeyOf(this, expression) === undefined) return undefined;
+      return boxedTerm(this, expression, this.formOf(expression), most);
+    });
   }
 
   tryWide(expression: Expression): Wide | undefined {
@@ -223,28 +241,28 @@ class Compiler implements TermContext {
     return this.#once(this.#wides, expression, () => {
       const term = this.operand(expression);
       if (term !== undefined) return wideOfTerm(this.writer, term);
-      if (this.#isConstant(expression)) return this.#constantWide(expression);
+      if (this.quietValue(expression) !== undefined) return this.#constantWide(expression);
       return expression.kind === 'call' ? wideCall(this, expression) : undefined;
     });
   }
 
   #call(call: CallExpression): Term | undefined {
     if (CHOICES.has(call.name)) return choice(this, call);
-    if (!isCondition(call)) return textCall(this, call) ?? numericCall(this, call) ?? dateCall(this, call);
+    if (!isCondition(call))
+      return (
+        textCall(this, call) ??
+        numericCall(this, call) ??
+        datePartCall(this, call) ??
+        dateArithmeticCall(this, call) ??
+        zoneConversionCall(this, call)
+      );
     const { nullable } = call.type;
     const { effects } = this;
     const truth = this.condition(call, true);
     // The test for FALSE evaluates the operands again.
-    if (nullable && effects !== this.effects) return undefined;
+    if (nullable && effects !== this.effects) return comparisonValue(this, call);
     const code = nullable ? `(${truth} ? 1 : ${this.condition(call, false)} ? 0 : NaN)` : `(${truth} ? 1 : 0)`;
     return { code, form: INT, nullable, least: 0, greatest: 1 };
-  }
-
-  /** Returns whether the expression has one value, which can be computed in advance without a warning. */
-  #isConstant(expression: Expression): boolean {
-    if (expression.kind === 'constant') return true;
-    if (!isRowIndependent(expression) || !compiledOf(expression).constant) return false;
-    return compiledOf(expression).quiet || (isPure(expression) && raisesNoWarnings(expression, this.evaluation));
   }
 
   /** Returns the form of a constant. A decimal keeps the scale of its value, which may differ from that of its type. */

@@ -217,7 +217,10 @@ function addStatistics(watch: OperatorProfiler, nodes: readonly FragmentNode[], 
     const total = watch.countFor(original);
     const { loops, rows, firstMs, totalMs } = total;
     const worst = shares.find(({ fallback, spills }) => fallback !== undefined || spills !== undefined) ?? shares[0]!;
-    Object.assign(total, worst, { loops, rows, firstMs, totalMs, threads: results.length });
+    const interpreted = new Map(total.interpreted);
+    for (const [what, calls] of shares.flatMap((share) => [...(share.interpreted ?? [])]))
+      interpreted.set(what, (interpreted.get(what) ?? 0) + calls);
+    Object.assign(total, worst, { loops, rows, firstMs, totalMs, interpreted, threads: results.length });
     if (at === nodes.length - 1) continue;
     total.loops += worst.loops;
     total.rows += role === 'replicated' ? worst.rows : shares.reduce((sum, share) => sum + share.rows, 0);

@@ -19,6 +19,8 @@ export interface OperatorStatistics {
   isColumnar?: boolean;
   /** Why the node left the generated loops for an ordinary operator. */
   fallback?: string;
+  /** How often the node's generated loops called the row engine, by a description of the expression and the reason. */
+  interpreted?: Map<string, number>;
   /** The number of partitions or sorted runs, if the node's data did not fit into memory in the loops. */
   spills?: number;
   /** The number of threads that ran the node, if there were several. */

@@ -59,7 +59,8 @@ function costAndTimingText(plan: PhysicalPlan, watch: OperatorProfiler | undefin
     : '';
   const spilled = spills === undefined ? '' : ` spilled=${spills} parts`;
   const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
-  return `${estimated} (actual time=${time} rows=${formatNumber(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${reason})`;
+  const interpreted = [...(figures.interpreted ?? [])].map(([what, calls]) => ` interpreted="${what}" calls=${calls}`);
+  return `${estimated} (actual time=${time} rows=${formatNumber(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${interpreted.join('')}${reason})`;
 }
 
 function hasColumnarScan(plan: PhysicalPlan): boolean {

@@ -2,8 +2,16 @@
 
 import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
-import type { NumberForm } from '../../storage/number-form.ts';
-import { boxOf, type Form, flooredInteger, NO_ID, toNumericOperand, type ValuePool } from '../form.ts';
+import {
+  boxOf,
+  comparableNumber,
+  type Form,
+  flooredInteger,
+  NO_ID,
+  type OrderedForm,
+  toNumericOperand,
+  type ValuePool,
+} from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { EXACT, isNull, isSameForm, type Term, UNBOUND } from '../terms/term-code.ts';
 import { classesOf, hasClasses, type ValueClasses } from '../value-classes.ts';
@@ -116,14 +124,14 @@ function limbWriter(
 ): (number: number) => boolean {
   const bits = 32 * stored.limbCount;
   return (number) => {
-    const { floor, isExact } = flooredInteger(stored.form, toNumericOperand(box(number), type));
+    const { floor, isExact } = flooredInteger(stored.form, toNumericOperand(box(number), type, stored.form));
     writeLimbs(floor, stored.limbCount, limbs, 0, 1);
     return isExact && floor === (stored.isUnsigned ? BigInt.asUintN(bits, floor) : BigInt.asIntN(bits, floor));
   };
 }
 
 /** Converts a key to the numbers of the hashed side. */
-function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm, type: FieldType): Term {
+function inNumberForm(writer: KernelWriter, term: Term, form: OrderedForm, type: FieldType): Term {
   const own = term.form;
   if (isSameForm(own, form) || (own.kind !== 'id' && term.least > term.greatest)) return { ...term, form };
   const converted = (code: string): Term => ({
@@ -143,8 +151,9 @@ function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm, type: 
   const numberOf = writer.constant(form, `from ${slotOf(writer, own)}`, () => {
     const box = boxOf(own);
     return (number: number): number => {
+      if (form.kind === 'instant') return comparableNumber(form, box(number)) ?? NO_MATCH;
       if (form.kind === 'real') return Number(box(number));
-      const { floor, isExact } = flooredInteger(form, toNumericOperand(box(number), type));
+      const { floor, isExact } = flooredInteger(form, toNumericOperand(box(number), type, form));
       return isExact && Math.abs(Number(floor)) <= EXACT ? Number(floor) : NO_MATCH;
     };
   });

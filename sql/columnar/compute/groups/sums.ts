@@ -1,7 +1,7 @@
 /** COUNT, SUM and AVG, the merging of their partial results, and variance. */
 
 import type { AggregateDescriptor, Expression } from '../../../../engine/index.ts';
-import { isRowIndependent } from '../fixed.ts';
+import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import { Unsupported } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { INT, isSameForm, REAL, type Term, UNBOUND } from '../terms/term-code.ts';
@@ -54,7 +54,7 @@ function offsetOf(
 ): { readonly base: Expression; readonly offset: number } | undefined {
   if (arg.kind !== 'call' || (arg.name !== '+' && arg.name !== '-') || arg.type.unsigned) return undefined;
   const [base, constant] = arg.args as [Expression, Expression];
-  if (arg.type.class === 'real' || base.kind !== 'column' || !isRowIndependent(constant)) return undefined;
+  if (arg.type.class === 'real' || base.kind !== 'column' || !isExecutionConstant(constant)) return undefined;
   const [whole, value, added] = [arg, base, constant].map((expression) => terms.tryTerm(expression));
   if (
     whole === undefined ||

@@ -5,10 +5,12 @@
 
 import type { EvaluationContext, Expression, MemoryTracker } from '../../../../engine/index.ts';
 import type { PhysicalPlan } from '../../../planning/plan/physical-plan.ts';
+import { expressionsOf } from '../../plan-properties.ts';
 import { watchedLoop, watchedStream } from '../loop-statistics.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';
 import { drive, type Pacing, type Sink, type Stream, streamOf } from '../stream.ts';
+import { profileExpressions } from '../terms/interpreted-calls.ts';
 import type { RequiredColumns } from '../wanted-columns.ts';
 import type { Extreme } from '../zone-map-filter.ts';
 import type { Attempt, FusedStatement } from './attempt.ts';
@@ -109,6 +111,7 @@ export class PipelineBuilder {
     if (watch === undefined) return make();
     const statistics = watch.countFor(plan);
     statistics.isColumnar = true;
+    profileExpressions(this.evaluation, expressionsOf(plan) ?? [], statistics);
     // The top operator is counted by the wrapper around the whole fused part.
     if (plan === root) return make();
     const loop = watchedLoop(statistics, watch);

@@ -45,6 +45,7 @@ export function forgetStatistics(execution: Execution, plan: PhysicalPlan): void
     Object.assign(statistics, { loops: 0, rows: 0, firstMs: 0, totalMs: 0, isColumnar: false });
     delete statistics.spills;
     delete statistics.packs;
+    delete statistics.interpreted;
     forgetStatistics(execution, child);
   }
 }

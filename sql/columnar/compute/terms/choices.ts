@@ -3,6 +3,7 @@
 import { type CallExpression, computedScaleOf, type Expression, type FieldType } from '../../../../engine/index.ts';
 import { type Form, NO_ID } from '../form.ts';
 import { JoinedTexts, textRangeOf } from '../text/joined-texts.ts';
+import { inFixedZone, withDigits } from '../time/time-code.ts';
 import { padded } from './numbers.ts';
 import { branchesOf, isNull, isSameForm, NULL_TERM, type Term, type TermContext, withValues } from './term-code.ts';
 
@@ -63,6 +64,7 @@ function isNullIn(form: Form, code: string): string {
 function branch(context: TermContext, value: Expression, type: FieldType): Term | undefined {
   if (value.type.class === 'null') return NULL_TERM;
   const term = value.type.class === type.class ? context.operand(value) : undefined;
+  if (term !== undefined && type.name === 'datetime') return withDigits(inFixedZone(context.writer, term), type.scale);
   return term && type.class === 'decimal' ? padded(term, computedScaleOf(type)) : term;
 }
 

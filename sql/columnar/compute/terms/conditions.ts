@@ -1,16 +1,15 @@
 /** Compiles conditions to JavaScript booleans. Three-valued logic needs two of them: one for TRUE, and one for FALSE. */
 
 import type { CallExpression, Datum, Expression } from '../../../../engine/index.ts';
-import type { NumberForm } from '../../storage/number-form.ts';
-import { isRowIndependent } from '../fixed.ts';
-import { comparableNumber, flooredInteger, toNumericOperand } from '../form.ts';
+import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
+import { comparableNumber, flooredInteger, type OrderedForm, toNumericOperand } from '../form.ts';
 import { FALSE, TRUE } from '../text/entry-test.ts';
+import { digitsOf, inFixedZone, withDigits } from '../time/time-code.ts';
 import { after, approximation, negated, normalized, sumOf, type Wide, wideOfInteger } from '../wide/limb-code.ts';
 import { toCommonScale } from '../wide/wide-calls.ts';
 import { boxedTruth } from './boxed.ts';
-import { atMidnight } from './dates.ts';
 import { padded } from './numbers.ts';
-import { domainOf, isNull, isSameForm, type Term, type TermContext, UNBOUND, withValues } from './term-code.ts';
+import { domainOf, INT, isNull, isSameForm, type Term, type TermContext, UNBOUND, withValues } from './term-code.ts';
 import { textTruth } from './texts.ts';
 
 /** For each comparison, the operators that test whether it is TRUE and whether it is FALSE. */
@@ -22,11 +21,22 @@ const OPERATORS: Readonly<Record<string, readonly [string, string]>> = {
   '>': ['>', '<='],
   '>=': ['>=', '<'],
 };
+/** For each IS test, the truth value that it looks for, and its result if the operand has that value. */
+const TRUTH_TESTS: Readonly<Record<string, readonly [boolean, boolean]>> = {
+  'is true': [true, true],
+  'is not true': [true, false],
+  'is false': [false, true],
+  'is not false': [false, false],
+};
 /** A longer IN list is searched in a set. */
 const FEW_ITEMS = 16;
 
 export function isCondition({ name }: CallExpression): boolean {
-  return name in OPERATORS || ['and', 'or', 'not', 'is null', 'is not null', 'in', 'like', '<=>'].includes(name);
+  return (
+    name in OPERATORS ||
+    name in TRUTH_TESTS ||
+    ['and', 'or', 'not', 'is null', 'is not null', 'in', 'like', '<=>'].includes(name)
+  );
 }
 
 export function condition(context: TermContext, expression: Expression, wanted: boolean): string {
@@ -47,6 +57,8 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
     return `(${args.map((arg) => condition(context, arg, wanted)).join(isAll ? ' && ' : ' || ')})`;
   }
   if (name === 'not') return condition(context, first, !wanted);
+  const test = TRUTH_TESTS[name];
+  if (test !== undefined) return `${test[1] === wanted ? '' : '!'}(${condition(context, first, test[0])})`;
   if (name === 'is null' || name === 'is not null') {
     const term = context.tryTerm(first);
     return (
@@ -63,7 +75,7 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
     return `(${truth} === ${wanted ? TRUE : FALSE})`;
   }
   const operator = OPERATORS[name]?.[wanted ? 0 : 1];
-  if ((operator === undefined && name !== '<=>') || (isRowIndependent(first) && isRowIndependent(second)))
+  if ((operator === undefined && name !== '<=>') || (isExecutionConstant(first) && isExecutionConstant(second)))
     return undefined;
   const terms = compared(context, first, second);
   if (terms === undefined) return operator && wideComparison(context, first, second, operator);
@@ -75,15 +87,32 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
   });
 }
 
+/** Compiles a comparison to 1, 0 or NULL, and evaluates its operands only once. */
+export function comparisonValue(context: TermContext, { name, args }: CallExpression): Term | undefined {
+  const operator = OPERATORS[name]?.[0];
+  const terms =
+    operator === undefined || args.every(isExecutionConstant) ? undefined : compared(context, args[0]!, args[1]!);
+  if (terms === undefined) return undefined;
+  const codes = terms.map(({ code }) => code);
+  const code = withValues(
+    context.writer,
+    codes,
+    (x, y) => `${x} === ${x} && ${y} === ${y} ? +(${x} ${operator} ${y}) : NaN`,
+  );
+  return { code, form: INT, nullable: true, least: 0, greatest: 1 };
+}
+
 /** Returns both operands in a common numeric form, or undefined if there is none. */
 function compared(context: TermContext, left: Expression, right: Expression): readonly [Term, Term] | undefined {
-  if (isRowIndependent(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
+  if (isExecutionConstant(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
   // A memoized function beside a constant is better memoized together with the comparison.
-  const one = isRowIndependent(right) ? context.tryTerm(left) : context.operand(left);
+  const one = isExecutionConstant(right) ? context.tryTerm(left) : context.operand(left);
   if (one === undefined || one.form.kind === 'id') return undefined;
-  const other = isRowIndependent(right) ? comparableConstant(context, right, one.form) : context.operand(right);
+  const other = isExecutionConstant(right) ? comparableConstant(context, right, one.form) : context.operand(right);
   if (other === undefined) return undefined;
-  const [a, b] = [inFormOf(one, other), inFormOf(other, one)];
+  if (isSameForm(one.form, other.form)) return [one, other];
+  const [x, y] = [inFixedZone(context.writer, one), inFixedZone(context.writer, other)];
+  const [a, b] = [inFormOf(x, y), inFormOf(y, x)];
   return a && b && isSameForm(a.form, b.form) ? [a, b] : undefined;
 }
 
@@ -91,17 +120,19 @@ function compared(context: TermContext, left: Expression, right: Expression): re
 function inFormOf(term: Term, { form }: Term): Term | undefined {
   if (term.form.kind === 'decimal' && form.kind === 'decimal')
     return padded(term, Math.max(term.form.scale, form.scale));
-  return term.form.kind === 'date' && form.kind === 'datetime' ? atMidnight(term, form.digits) : term;
+  return form.kind === 'datetime' ? withDigits(term, Math.max(form.digits, digitsOf(term))) : term;
 }
 
-function comparedValue(context: TermContext, constant: Expression): Datum {
-  return toNumericOperand(context.fixedValue(constant), constant.type);
+function comparedValue(context: TermContext, constant: Expression, form: OrderedForm): Datum {
+  return toNumericOperand(context.fixedValue(constant), constant.type, form);
 }
 
 /** Encodes a constant expression for comparison with numbers of `form`. */
-function comparableConstant(context: TermContext, expression: Expression, form: NumberForm): Term | undefined {
+function comparableConstant(context: TermContext, expression: Expression, form: OrderedForm): Term | undefined {
   const purpose = `beside ${JSON.stringify(form)}`;
-  const number = context.shared(expression, purpose, () => comparableNumber(form, comparedValue(context, expression)));
+  const number = context.shared(expression, purpose, () =>
+    comparableNumber(form, comparedValue(context, expression, form)),
+  );
   if (number === undefined) return undefined;
   return { code: context.constant(expression, purpose, () => number), form, nullable: true, ...UNBOUND };
 }
@@ -113,15 +144,15 @@ function wideComparison(
   operator: string,
 ): string | undefined {
   const { writer } = context;
-  const isMirrored = isRowIndependent(left);
+  const isMirrored = isExecutionConstant(left);
   const [value, other] = isMirrored ? [right, left] : [left, right];
   const one = context.tryWide(value);
   if (one === undefined) return undefined;
   let both: readonly [Wide, Wide] | undefined;
   // A constant between two integers is the lower one plus a half.
   let rest = '0';
-  if (isRowIndependent(other)) {
-    const constant = comparedValue(context, other);
+  if (isExecutionConstant(other)) {
+    const constant = comparedValue(context, other, one.form);
     if (constant === null) return after(one, 'false');
     const { floor, isExact } = flooredInteger(one.form, constant);
     both = [
@@ -154,7 +185,7 @@ function wideComparison(
 /** Compiles IN over a list of numeric constants. */
 function membership(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
   const [value, ...items] = call.args as [Expression, ...Expression[]];
-  if (isRowIndependent(value) || !items.every(isRowIndependent)) return undefined;
+  if (isExecutionConstant(value) || !items.every(isExecutionConstant)) return undefined;
   const { effects, writer } = context;
   const term = context.tryTerm(value);
   if (term === undefined || term.form.kind === 'id') {
@@ -165,7 +196,7 @@ function membership(context: TermContext, call: CallExpression, wanted: boolean)
   // A table with one flag for each possible value is faster than a set.
   if (items.length > FEW_ITEMS && value.kind === 'column' && domainOf(term) !== undefined) return undefined;
   const numbers = context.shared(call, 'members', () =>
-    items.map((item) => comparableNumber(form, comparedValue(context, item)) ?? 0.5),
+    items.map((item) => comparableNumber(form, comparedValue(context, item, form)) ?? 0.5),
   );
   return withValues(writer, [term.code], (x) => {
     const isMember =

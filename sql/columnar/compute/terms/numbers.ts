@@ -7,14 +7,17 @@ import {
   type CallExpression,
   computedScaleOf,
   divisionByZero,
+  type Expression,
   type FieldType,
   quotientScale,
+  roundDouble,
 } from '../../../../engine/index.ts';
-import { isRowIndependent } from '../fixed.ts';
+import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import type { Form } from '../form.ts';
 import { after, approximation, LIMB, normalized } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import {
+  callCode,
   exactTerm,
   hasAllDigits,
   INT,
@@ -125,7 +128,7 @@ function arithmetic(context: TermContext, call: CallExpression): Term | undefine
   if (operands?.[0].form.kind !== type.class) return undefined;
   const nullable = operands.some((term) => term.nullable);
   if (type.class === 'real') return finiteTerm(context, `${operands[0].code} ${name} ${operands[1].code}`, nullable);
-  const scales = operands.map(({ form }) => (form.kind === 'decimal' ? form.scale : 0));
+  const scales = operands.map(scaleOf);
   const scale = name === '*' ? scales[0]! + scales[1]! : Math.max(...scales);
   const [left, right] = type.class === 'int' || name === '*' ? operands : operands.map((term) => padded(term, scale));
   if (left === undefined || right === undefined) return undefined;
@@ -207,9 +210,52 @@ function quotientBounds([left, right]: readonly [Term, Term], most: number): rea
   return [left.least >= 0 && right.least >= 0 ? 0 : -size, size];
 }
 
-function integerDivision(context: TermContext, call: CallExpression): Term | undefined {
+/** Like `operand` for a decimal whose scale does not matter. A division by a power of ten only moves the point. */
+export function exactDecimal(context: TermContext, value: Expression): Term | undefined {
+  const isQuotient = value.kind === 'call' && value.name === '/' && isExecutionConstant(value.args[1]!);
+  const [dividend, divisor] = (isQuotient ? decimalDivision(context, value)?.operands : undefined) ?? [];
+  if (dividend === undefined || divisor === undefined || !/^10*$/.test(`${divisor.least}`))
+    return context.operand(value);
+  const scale = scaleOf(dividend) - scaleOf(divisor) + `${divisor.least}`.length - 1;
+  return scale >= 0 && scale <= value.type.scale ? { ...dividend, form: decimal(scale) } : context.operand(value);
+}
+
+function scaleOf({ form }: Term): number {
+  return form.kind === 'decimal' ? form.scale : 0;
+}
+
+/** Rounds a decimal quotient without computing all of its digits, which seldom fit into a safe integer. */
+function roundedQuotient(context: TermContext, value: Expression, scale: number, method: string): Term | undefined {
+  const division = value.kind === 'call' && value.name === '/' ? decimalDivision(context, value) : undefined;
+  if (division === undefined || division.digits !== value.type.computedScale || scale >= division.digits)
+    return undefined;
+  const { operands } = division;
+  const [digits, cut] = method === 'round' ? [scale + 1, 'trunc'] : [scale, method];
+  const shift = digits - scaleOf(operands[0]) + scaleOf(operands[1]);
+  const [up, down] = [10 ** Math.max(shift, 0), 10 ** Math.max(-shift, 0)];
+  const [dividend, divisor] = [magnitudeOf(operands[0]) * up, magnitudeOf(operands[1]) * down];
+  // The row engine truncates the quotient first. With a large divisor, that can drop all of a tiny fraction.
+  if (Math.max(dividend, divisor) > MAX_DIVIDEND || (cut !== 'trunc' && divisor > 10 ** division.digits))
+    return undefined;
+  const code = unlessZero(context, operands, (x, y) => `Math.${cut}(${x} * ${up} / (${y} * ${down})) + 0`);
+  const nullable = operands.some((term) => term.nullable) || !(operands[1].least > 0);
+  const term = exactTerm(code, decimal(digits), nullable, quotientBounds(operands, Math.ceil(dividend / down)));
+  return term && rescaled(context, term, scale);
+}
+
+/** Returns two integers, or two decimals at one scale. */
+function alignedOperands(context: TermContext, call: CallExpression): readonly [Term, Term] | undefined {
   const operands = operandsOf(context, call);
-  if (operands?.[0].form.kind !== 'int' || magnitudeOf(operands[0]) > MAX_DIVIDEND) return undefined;
+  if (operands === undefined || operands[0].form.kind === 'int') return operands;
+  const scale = Math.max(...operands.map(scaleOf));
+  if (call.name === '%' && scale !== computedScaleOf(call.type)) return undefined;
+  const [left, right] = operands.map((term) => padded(term, scale));
+  return left && right && [left, right];
+}
+
+function integerDivision(context: TermContext, call: CallExpression): Term | undefined {
+  const operands = alignedOperands(context, call);
+  if (operands === undefined || magnitudeOf(operands[0]) > MAX_DIVIDEND) return undefined;
   const [left, right] = operands;
   const nullable = left.nullable || right.nullable || !(right.least > 0);
   if (call.name === 'div') {
@@ -218,12 +264,12 @@ function integerDivision(context: TermContext, call: CallExpression): Term | und
   }
   const most = Math.min(magnitudeOf(left), magnitudeOf(right));
   const code = unlessZero(context, operands, (x, y) => `${x} - Math.trunc(${x} / ${y}) * ${y}`);
-  return exactTerm(code, INT, nullable, [left.least >= 0 ? 0 : -most, most]);
+  return exactTerm(code, left.form, nullable, [left.least >= 0 ? 0 : -most, most]);
 }
 
 /** Compiles the remainder of a wide integer and a small constant, such as `id % 16`. */
 function wideRemainder(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
-  if (name !== '%' || type.class !== 'int' || !isRowIndependent(args[1]!)) return undefined;
+  if (name !== '%' || type.class !== 'int' || !isExecutionConstant(args[1]!)) return undefined;
   const [dividend, divisor] = [context.tryWide(args[0]!), context.tryTerm(args[1]!)];
   if (dividend === undefined || divisor?.form.kind !== 'int') return undefined;
   if (!(divisor.least >= 1 && divisor.greatest <= MAX_WIDE_DIVISOR)) return undefined;
@@ -256,27 +302,39 @@ function signed(context: TermContext, { name, args, type }: CallExpression): Ter
 }
 
 function rounding(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
-  const term = context.operand(args[0]!);
-  const given = args[1] && (isRowIndependent(args[1]) ? context.tryTerm(args[1]) : undefined);
-  const digits =
-    args[1] === undefined ? 0 : given?.form.kind === 'int' && given.least === given.greatest ? given.least : Number.NaN;
-  if (term === undefined || !(digits >= 0) || given?.nullable === true) return undefined;
+  const digits = args[1] === undefined ? 0 : context.quietValue(args[1]);
+  if (typeof digits !== 'number' || Math.abs(digits) > MAX_EXACT_POWER) return undefined;
   const method = { truncate: 'trunc', ceiling: 'ceil' }[name] ?? name;
-  if (term.form.kind === 'int') return term;
-  if (term.form.kind === 'real') {
-    return method === 'floor' || method === 'ceil'
-      ? { ...term, code: `Math.${method}(${term.code})`, ...UNBOUND }
-      : undefined;
-  }
-  const rounded = digits >= type.scale ? rescaled(context, term, type.scale, method) : undefined;
-  return rounded && type.class === 'int' ? { ...rounded, form: INT } : rounded;
+  if (type.class === 'real') return roundedReal(context, args[0]!, digits, method);
+  const scale = Math.min(digits, type.scale);
+  const rounded = roundedExact(context, args[0]!, scale, method);
+  const result = rounded && padded(rounded, type.scale);
+  return result && type.class === 'int' ? { ...result, form: INT } : result;
+}
+
+/** Rounds an integer or a decimal to a decimal of this scale, which may be negative. */
+function roundedExact(context: TermContext, value: Expression, scale: number, method: string): Term | undefined {
+  const quotient = roundedQuotient(context, value, scale, method);
+  if (quotient !== undefined) return quotient;
+  const term = context.operand(value);
+  return term && rescaled(context, term.form.kind === 'int' ? { ...term, form: decimal(0) } : term, scale, method);
+}
+
+function roundedReal(context: TermContext, value: Expression, digits: number, method: string): Term | undefined {
+  const term = context.operand(value);
+  if (term?.form.kind !== 'real') return undefined;
+  if (method === 'floor' || method === 'ceil') return { ...term, code: `Math.${method}(${term.code})`, ...UNBOUND };
+  const code = callCode(context.writer, roundDouble, term.code, `${digits}`, `${method === 'trunc'}`);
+  return finiteTerm(context, code, term.nullable);
 }
 
 /** Compiles casts between numeric types. An explicit cast must be known to neither warn nor clip. */
 function converted(context: TermContext, { name, args: [value], type }: CallExpression): Term | undefined {
   const from = value!.type;
   if (!['int', 'decimal', 'real'].includes(from.class) || from.name === 'bit' || type.name === 'year') return undefined;
-  const term = context.operand(value!);
+  const isRounded =
+    from.class === 'decimal' && (type.class === 'int' || (type.class === 'decimal' && name === 'cast as'));
+  const term = isRounded ? roundedExact(context, value!, type.scale, 'round') : context.operand(value!);
   if (term === undefined || term.form.kind === 'id') {
     const wide = type.name === 'double' && from.class === 'int' ? context.tryWide(value!) : undefined;
     const both = wide && normalized(context.writer, wide);
@@ -296,7 +354,7 @@ function converted(context: TermContext, { name, args: [value], type }: CallExpr
     return { code, form: REAL, nullable: term.nullable, ...UNBOUND };
   }
   if (form.kind === 'real' || (type.unsigned && !(term.least >= 0))) return undefined;
-  if (type.class === 'int') return form.kind === 'int' ? term : undefined;
+  if (type.class === 'int') return { ...term, form: INT };
   if (type.class !== 'decimal') return undefined;
   const exact = { ...term, form: decimal(scale) };
   if (name !== 'cast as') return exact;

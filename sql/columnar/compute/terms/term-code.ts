@@ -41,6 +41,8 @@ export interface TermContext {
   /** Like `shared`, but returns the name by which the loop refers to the value. */
   constant(owner: unknown, purpose: string, make: () => unknown): string;
   fixedValue(expression: Expression): Datum;
+  /** Returns undefined unless the expression is constant during the statement, and neither warns nor fails. */
+  quietValue(expression: Expression): Datum | undefined;
   /** Returns undefined if the expression cannot be computed as one number without the engine's function. */
   tryTerm(expression: Expression): Term | undefined;
   /** Like `tryTerm`, but also accepts a memoized call of the engine's function whose result is sure to be small. */
@@ -134,7 +136,16 @@ export function withValues(
 
 /** Returns code for a result that is out of range. The ordinary operators then take over and raise the SQL error. */
 export function outOfRange(writer: KernelWriter): string {
-  return `${writer.constant(failOutOfRange, 'call', () => failOutOfRange)}()`;
+  return callCode(writer, failOutOfRange);
+}
+
+export function mayBeOutOfRange(writer: KernelWriter, code: string): boolean {
+  return code.includes(outOfRange(writer));
+}
+
+/** Returns code that calls a function that does not depend on the query. */
+export function callCode(writer: KernelWriter, callee: (...args: never[]) => unknown, ...args: string[]): string {
+  return `${writer.constant(callee, 'call', () => callee)}(${args.join(', ')})`;
 }
 
 function failOutOfRange(): never {

@@ -1,7 +1,7 @@
 /** Compiles the functions and conditions on strings that work on the bytes of dictionary entries. */
 
 import type { CallExpression, Expression, FieldType } from '../../../../engine/index.ts';
-import { isRowIndependent } from '../fixed.ts';
+import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import { comparedWith, type EntryCondition, EntryTest, FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
 import { textOrderOf } from '../text/text-order.ts';
 import { TextPool } from '../text/text-pool.ts';
@@ -64,7 +64,8 @@ export function textTruth(context: TermContext, call: CallExpression): string | 
   const [left, right] = args;
   const outcomes = OUTCOMES[name];
   if (args.length !== 2 || !isText(left!.type) || (outcomes === undefined && name !== 'like')) return undefined;
-  if (left!.type.class !== right!.type.class || (isRowIndependent(left!) && isRowIndependent(right!))) return undefined;
+  if (left!.type.class !== right!.type.class || (isExecutionConstant(left!) && isExecutionConstant(right!)))
+    return undefined;
   const { type } = left!;
   if (outcomes === undefined) {
     return entryTruth(context, call, [left!, right!], (pattern) =>
@@ -72,9 +73,9 @@ export function textTruth(context: TermContext, call: CallExpression): string | 
     );
   }
   const [less, equal, greater] = outcomes;
-  if (isRowIndependent(right!))
+  if (isExecutionConstant(right!))
     return entryTruth(context, call, [left!, right!], (value) => comparedWith(value, type, outcomes));
-  if (isRowIndependent(left!))
+  if (isExecutionConstant(left!))
     return entryTruth(context, call, [right!, left!], (value) => comparedWith(value, type, [greater, equal, less]));
   const [one, other] = [textOf(context, left!), textOf(context, right!)];
   if (one === undefined || other === undefined) return undefined;
@@ -96,7 +97,7 @@ function entryTruth(
   conditionOf: (value: string | Uint8Array) => EntryCondition | undefined,
 ): string | undefined {
   const text = textOf(context, value);
-  if (text === undefined || !isRowIndependent(fixed) || (text.texts.size < FEW_ENTRIES && value.kind === 'column'))
+  if (text === undefined || !isExecutionConstant(fixed) || (text.texts.size < FEW_ENTRIES && value.kind === 'column'))
     return undefined;
   const test = context.shared(call, 'test', () => {
     const wanted = context.tryTerm(fixed) && (context.fixedValue(fixed) as string | Uint8Array | null);

@@ -57,7 +57,7 @@ export function wideOfTerm(writer: KernelWriter, term: Term): Wide | undefined {
   const { form } = term;
   const code = isName(term.code) ? term.code : temporary(writer);
   const common = { setup: code === term.code ? [] : [`${code} = ${term.code}`], isNull: isNull({ ...term, code }) };
-  if (form.kind === 'real') return undefined;
+  if (form.kind === 'real' || form.kind === 'instant') return undefined;
   if (form.kind !== 'id') {
     const [least, greatest] = rangeOf(term);
     return { ...common, form, limbs: [{ code, least, greatest }] };

@@ -1,0 +1,156 @@
+/**
+ * Chooses the key under which the results of the row engine are memoized. A key is a number that the loop computes
+ * cheaply, and that decides the expression's result. It combines what the expression reads of its columns, such as a
+ * dictionary entry, the day of a time, or the value of a compiled subexpression.
+ */
+
+import { type CallExpression, type Expression, fieldTypes } from '../../../../engine/index.ts';
+import { isVolatile, sameExpression } from '../../../planning/plan/expressions.ts';
+import { NO_ID } from '../form.ts';
+import {
+  compiledOf,
+  EXACT,
+  hasAllDigits,
+  INT,
+  mayBeOutOfRange,
+  rangeOf,
+  type Term,
+  type TermContext,
+  withValues,
+} from '../terms/term-code.ts';
+import { digitsOf, divided, divisible, inLocalTime, mayBeZero } from '../time/time-code.ts';
+import { WidePool } from '../wide/wide-pool.ts';
+import { EXACT_TIME, periodOfArgument, periodOfFormat } from './periods.ts';
+
+export interface MemoKey {
+  /** Code without effects. It is an integer from 0 to `size` − 1, unless `size` is infinite. */
+  readonly code: string;
+  readonly size: number;
+  /** Whether there are few enough keys for a table with an entry for each. */
+  readonly isDense: boolean;
+}
+
+/** An integer that decides one period of `source`, or its exact value. */
+interface KeyPart {
+  readonly source: Expression;
+  readonly period: number;
+  readonly term: Term;
+}
+
+/** With at most this many keys, computing more of the expression in the loop would save too few calls. */
+const FEW_KEYS = 4096;
+/** The limits of a table for the values of one column, and for other keys, of which usually fewer occur. */
+const MAX_DENSE_VALUES = 1 << 20;
+const MAX_DENSE_KEYS = 1 << 16;
+const MAX_PARTS = 8;
+const MAX_ID = 2 ** 31 - 1;
+/** The key of NULL among unbounded integers. */
+const NULL_KEY = 0.5;
+
+/** Returns undefined if the expression is volatile, or if its inputs cannot be combined into one number. */
+export function memoKeyOf(context: TermContext, expression: Expression): MemoKey | undefined {
+  if (isVolatile(expression)) return undefined;
+  const { writer, effects } = context;
+  const finder = new PartFinder(context);
+  const parts =
+    expression.kind === 'call' ? finder.ofArguments(expression, EXACT_TIME) : finder.of(expression, EXACT_TIME);
+  context.effects = effects;
+  if (parts === undefined || parts.length === 0) return undefined;
+  const size = sizeOf(parts);
+  const only = parts.length === 1 ? parts[0] : undefined;
+  if (size > EXACT) {
+    if (only === undefined) return undefined;
+    const code = withValues(writer, [only.term.code], (x) => `${x} === ${x} ? ${x} : ${NULL_KEY}`);
+    return { code, size: Number.POSITIVE_INFINITY, isDense: false };
+  }
+  const code = parts.reduce((high, { term }, at) => {
+    const first = context.constant(expression, `key first ${at}`, () => rangeOf(term)[0] - 1);
+    const index = withValues(writer, [term.code], (x) =>
+      term.nullable ? `${x} === ${x} ? ${x} - ${first} : 0` : `${x} - ${first}`,
+    );
+    return at === 0
+      ? index
+      : `(${high} * ${context.constant(expression, `key size ${at}`, () => sizeOf([{ term }]))} + ${index})`;
+  }, '');
+  const isColumn = only?.source.kind === 'column' && only.period === EXACT_TIME;
+  return { code, size, isDense: size <= (isColumn ? MAX_DENSE_VALUES : MAX_DENSE_KEYS) };
+}
+
+/** Returns the number of combinations, including NULL. */
+function sizeOf(parts: readonly Pick<KeyPart, 'term'>[] | undefined): number {
+  const sizes = parts?.map(({ term }) => rangeOf(term)).map(([least, greatest]) => greatest - least + 2);
+  return sizes?.reduce((product, size) => product * size, 1) ?? Number.POSITIVE_INFINITY;
+}
+
+function idTerm(code: string, count = MAX_ID): Term {
+  return { code, form: INT, nullable: false, least: NO_ID, greatest: Math.min(count, MAX_ID) };
+}
+
+class PartFinder {
+  readonly #context: TermContext;
+
+  constructor(context: TermContext) {
+    this.#context = context;
+  }
+
+  of(source: Expression, period: number): readonly KeyPart[] | undefined {
+    if (source.kind === 'column') return this.#compiled(source, period);
+    if (source.kind !== 'call' || compiledOf(source).columns.length === 0) return [];
+    const below = this.ofArguments(source, period);
+    if (sizeOf(below) <= FEW_KEYS) return below;
+    const own = this.#compiled(source, period);
+    return sizeOf(own) < sizeOf(below) ? own : below;
+  }
+
+  ofArguments(call: CallExpression, wanted: number): readonly KeyPart[] | undefined {
+    const special = this.#ofFormattedUnixTime(call);
+    if (special !== undefined) return special;
+    const parts: KeyPart[] = [];
+    for (const [at, arg] of call.args.entries()) {
+      const found = this.of(arg, periodOfArgument(this.#context, call, at, wanted));
+      if (found === undefined || parts.length > MAX_PARTS) return undefined;
+      for (const part of found) {
+        const known = parts.findIndex(({ source }) => sameExpression(source, part.source));
+        if (known < 0) parts.push(part);
+        else if (part.period < parts[known]!.period) parts[known] = part;
+      }
+    }
+    return parts;
+  }
+
+  /** Treats FROM_UNIXTIME(seconds, format) as DATE_FORMAT(FROM_UNIXTIME(seconds), format). */
+  #ofFormattedUnixTime(call: CallExpression): readonly KeyPart[] | undefined {
+    const [seconds, format] = call.args;
+    if (call.name !== 'from_unixtime' || seconds === undefined || format === undefined) return undefined;
+    const period = periodOfFormat(this.#context.quietValue(format));
+    if (period === EXACT_TIME) return undefined;
+    const type = fieldTypes.datetime(Math.min(seconds.type.scale, 6));
+    return this.#compiled(
+      this.#context.shared(call, 'time', () => ({ ...call, args: [seconds], type })),
+      period,
+    );
+  }
+
+  /** A key is computed even in a branch that the row engine would not take, so it must neither warn nor fail. */
+  #compiled(source: Expression, period: number): readonly KeyPart[] | undefined {
+    const context = this.#context;
+    const { writer, effects } = context;
+    const term = hasAllDigits(source) ? context.tryTerm(source) : undefined;
+    if (term === undefined || context.effects !== effects || mayBeOutOfRange(writer, term.code)) return undefined;
+    const { form, code } = term;
+    const exact = (key: Term): KeyPart[] => [{ source, period: EXACT_TIME, term: key }];
+    if (form.kind === 'real') return undefined;
+    if (form.kind === 'id') {
+      // The id of a wide number is that of its row.
+      return form.values instanceof WidePool ? undefined : exact(idTerm(code, form.values.size));
+    }
+    const time = divisible(term);
+    if (time === undefined || form.kind === 'date' || period === EXACT_TIME) return exact(time ?? term);
+    const local = inLocalTime(writer, time);
+    // SQL modes distinguish the zero value from other times on the zero date.
+    const marked = mayBeZero(local)
+      ? { ...local, least: -1, code: withValues(writer, [local.code], (x) => `${x} === 0 ? -1 : ${x}`) }
+      : local;
+    return [{ source, period, term: divided(marked, period * 10 ** digitsOf(local)) }];
+  }
+}
