@@ -24,7 +24,7 @@ export {
   type IndexEntry,
   truncateToPrefix,
 } from './encoding/index-codec.ts';
-export { decodeJson, encodeJson } from './encoding/json-binary.ts';
+export { BinaryJsonCursor, decodeJson, encodeJson } from './encoding/json-binary.ts';
 export { encodeMysqlJson } from './encoding/json-mysql-binary.ts';
 export { decodeMysqlJson } from './encoding/json-mysql-reader.ts';
 export {

@@ -58,6 +58,62 @@ export function decodeJson(bytes: Uint8Array): Json {
   return new Json(decodePayload(new ByteReader(bytes, 1), bytes[0] ?? 0));
 }
 
+/** Moves through the objects of an encoded document without decoding them. */
+export class BinaryJsonCursor {
+  bytes: Uint8Array = Buffer.alloc(0);
+  #words: DataView = new DataView(new ArrayBuffer(0));
+  /** The type byte of the current value, which is never 0. */
+  type = LITERAL;
+  /** Where the payload of the current value starts. */
+  start = 0;
+
+  /** Moves to the root of the document at `at`. `words` is a view of `bytes`. */
+  open(bytes: Uint8Array, words: DataView, at: number): void {
+    this.bytes = bytes;
+    this.#words = words;
+    this.type = bytes[at]!;
+    this.start = at + 1;
+  }
+
+  /** Moves to the member with this UTF-8 key. Returns false if the current value has none. */
+  enter(key: Uint8Array): boolean {
+    if (this.type !== OBJECT) return false;
+    const { bytes, start } = this;
+    const words = this.#words;
+    const count = words.getInt32(start, true);
+    for (let i = 0; i < count; i++) {
+      const keyEntry = start + CONTAINER_HEADER + i * KEY_ENTRY;
+      if (words.getUint16(keyEntry + 4, true) !== key.length) continue;
+      const name = start + words.getInt32(keyEntry, true);
+      let same = 0;
+      while (same < key.length && bytes[name + same] === key[same]) same++;
+      if (same < key.length) continue;
+      const entry = start + CONTAINER_HEADER + count * KEY_ENTRY + i * VALUE_ENTRY;
+      this.type = bytes[entry]!;
+      this.start = this.type === LITERAL ? entry + 1 : start + words.getInt32(entry + 1, true);
+      return true;
+    }
+    return false;
+  }
+
+  /** Where the payload of the current value ends. */
+  get end(): number {
+    const { bytes, type, start } = this;
+    if (type === OBJECT || type === ARRAY) return start + this.#words.getInt32(start + 4, true);
+    if (type !== STRING && type !== OPAQUE) return start + (type === LITERAL ? 1 : type === TIME ? 12 : 8);
+    let length = 0;
+    for (let at = type === OPAQUE ? start + 1 : start, shift = 0; ; shift += 7) {
+      const byte = bytes[at++]!;
+      length |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return at + length;
+    }
+  }
+
+  decode(): JsonNode {
+    return decodePayload(new ByteReader(this.bytes, this.start), this.type);
+  }
+}
+
 function typeCode(node: JsonNode): number {
   if (node === null || typeof node === 'boolean') return LITERAL;
   if (typeof node === 'bigint') return node > MAX_INT64 ? UINT64 : INT64;

@@ -8,12 +8,13 @@ import {
   evaluateQuietly,
 } from '../../../engine/index.ts';
 import { isExecutionConstant, rewrite } from '../../planning/plan/expressions.ts';
+import { membersReadBy } from './json/read-members.ts';
 
 /**
  * The functions that cannot warn or fail if their arguments do not. The row engine does not mark them as quiet, because
  * they are too slow to evaluate for rows that do not need them.
  */
-const QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'week', 'yearweek', 'hour', 'minute', 'second', 'extract', 'to_days', 'to_seconds', 'datediff', 'timestampdiff', 'date_format', 'unix_timestamp', 'from_unixtime', 'convert_tz', 'lower', 'upper', 'left', 'right', 'substring', 'substring_index']); // biome-ignore format: a plain list
+const QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'week', 'yearweek', 'hour', 'minute', 'second', 'extract', 'to_days', 'to_seconds', 'datediff', 'timestampdiff', 'date_format', 'unix_timestamp', 'from_unixtime', 'convert_tz', 'lower', 'upper', 'left', 'right', 'substring', 'substring_index', 'json_unquote']); // biome-ignore format: a plain list
 
 /** Returns whether the expression can neither warn nor fail for any row. Constant parts are evaluated to find out. */
 export function raisesNoWarnings(expression: Expression, evaluation: EvaluationContext): boolean {
@@ -27,16 +28,18 @@ export function raisesNoWarnings(expression: Expression, evaluation: EvaluationC
       mayWarn ||= value === undefined;
       return { kind: 'constant', value: value ?? null, type: node.type };
     }
-    if (node.kind !== 'call' || !isQuietCall(node)) return undefined;
+    if (node.kind !== 'call' || !isQuietCall(node, evaluation)) return undefined;
     mayWarn ||= !node.args.every((arg) => raisesNoWarnings(arg, evaluation));
     return { kind: 'column', index: 0, name: node.name, type: node.type };
   });
   return !mayWarn && compileExpression(rest).quiet;
 }
 
-function isQuietCall({ name, args, type }: CallExpression): boolean {
+function isQuietCall(call: CallExpression, evaluation: EvaluationContext): boolean {
+  const { name, args, type } = call;
   const [first, second] = args;
   if (name === 'like') return args.length === 2 && isExecutionConstant(second!);
+  if (name === 'json_extract') return first?.type.class === 'json' && membersReadBy(call, evaluation) !== undefined;
   if (name === 'date') return first?.kind === 'column' && first.type.name === 'timestamp';
   if (name === 'cast') return first?.type.class === 'datetime' && (type.class === 'datetime' || type.class === 'time');
   return QUIET_FUNCTIONS.has(name);

@@ -11,6 +11,7 @@ import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
 import { BLOCK_IDS, type ColumnReader, valuesReader } from './column-reader.ts';
 import { type Form, storedFormOf, Unsupported } from './form.ts';
+import { documentReader } from './json/documents.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
 import type { RuntimeFilter } from './runtime-filter.ts';
@@ -174,7 +175,12 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Col
     return numbersColumn(column, form, numbers, isMissing ? missingNumber : undefined);
   // Limbs cannot be converted to the session's time zone.
   const wide = form?.kind === 'instant' ? undefined : wideReader(column, view.blocks);
-  return wide ?? textReader(column, view.blocks) ?? valuesReader(column, view.blocks, zone);
+  return (
+    wide ??
+    textReader(column, view.blocks) ??
+    documentReader(column, view.blocks) ??
+    valuesReader(column, view.blocks, zone)
+  );
 }
 
 /** `missing` is the value in the blocks that lack the column, if there are any. */

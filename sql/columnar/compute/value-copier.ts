@@ -2,6 +2,7 @@
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { ValueList, type ValuePool } from './form.ts';
+import { Documents } from './json/documents.ts';
 import { TextList, TextPool } from './text/text-pool.ts';
 import { WideList, WidePool } from './wide/wide-pool.ts';
 
@@ -14,6 +15,10 @@ export function copierOf(
   sample: number,
   memory: MemoryTracker,
 ): { list: ValuePool; add: (id: number) => number } {
+  if (values instanceof Documents) {
+    const { list, add } = copierOf(values.encoded, sample, memory);
+    return { list: new Documents(list as TextPool), add };
+  }
   if (values instanceof TextPool) {
     const list = new TextList(values.runOf(sample).encoding === 'binary', memory);
     const add = (id: number): number => {

@@ -23,7 +23,7 @@ import {
 import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
-import { chooseMerge, mergeBlocks, type SealedBlock } from './compaction.ts';
+import { chooseMerge, chooseOutdated, mergeBlocks, type SealedBlock } from './compaction.ts';
 import { APPENDED_ROWS, COMPACTION_MS, FOLDED_BYTES, HISTORY_RETENTION_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
 import { NEVER, Removals } from './removals.ts';
@@ -384,7 +384,8 @@ export class ColumnTable {
       return false;
     this.forgetHistory(HISTORY_RETENTION_MS, FOLDED_BYTES);
     const oldest = this.#timeBefore(HISTORY_RETENTION_MS);
-    const blocks = chooseMerge(this.#sealed, oldest, this.#storage);
+    const mergeable = chooseMerge(this.#sealed, oldest, this.#storage);
+    const blocks = mergeable.length > 0 ? mergeable : chooseOutdated(this.#sealed, this.#columns);
     this.#compacted = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
     if (blocks.length === 0) return false;
     this.#oldest = oldest;

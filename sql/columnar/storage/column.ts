@@ -3,7 +3,7 @@
  * a larger one, so the arrays that a reader holds stay valid.
  */
 
-import type { Datum, FieldType } from '../../../engine/index.ts';
+import { type Datum, datumBytes, decodeJson, encodeJson, type FieldType, Json } from '../../../engine/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 import { BlockDictionary, type Dictionary, entryAt, type TextEntries } from './dictionary.ts';
 import { limbCountOf, readLimbs, resizedLimbs, writeLimbs } from './limbs.ts';
@@ -17,7 +17,6 @@ import {
   toInteger,
   toNumber,
 } from './number-form.ts';
-import { storedBytes } from './value-size.ts';
 
 /** The values of a column, indexed by row within the block. */
 export type ColumnPart = NumbersPart | WidePart | CodesPart | TextsPart | ValuesPart;
@@ -64,6 +63,8 @@ export interface TextsPart extends TextEntries {
   /** The entry of each row, with NO_TEXT for NULL. */
   readonly codes: Int32Array;
   readonly hasNulls: boolean;
+  /** True if the entries are JSON documents in their binary encoding. */
+  readonly isJson?: boolean;
 }
 
 export interface ValuesPart {
@@ -96,7 +97,7 @@ export class Column {
         ...{ kind: 'numbers', form, values, nulls: undefined, least: Infinity, greatest: -Infinity },
         packs: emptyZoneMap(),
       };
-    } else if (type.class === 'bytes') this.#part = emptyTextsPart('binary');
+    } else if (type.class === 'bytes' || type.class === 'json') this.#part = emptyTextsPart('binary');
     else if (type.class !== 'string') this.#part = { kind: 'values', values: [] };
     else if (dictionary.isFull) this.#part = emptyTextsPart('ascii');
     else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
@@ -148,7 +149,7 @@ export class Column {
       case 'values':
         for (const value of added) {
           (part.values as Datum[]).push(value);
-          this.#valueBytes += storedBytes(value);
+          this.#valueBytes += datumBytes(value);
         }
         return added.length;
     }
@@ -255,11 +256,18 @@ export class Column {
     this.#blockDictionary ??= new BlockDictionary(part);
     let { hasNulls } = part;
     for (let i = 0; i < added.length; i++) {
-      const text = added[i] as string | Uint8Array | null;
+      const value = added[i] as string | Uint8Array | Json | null;
+      const text = value instanceof Json ? encodeJson(value) : value;
       hasNulls ||= text === null;
       codes[start + i] = text === null ? NO_TEXT : this.#blockDictionary.codeOf(text);
     }
-    this.#part = { kind: 'texts', codes, hasNulls, ...this.#blockDictionary.entries };
+    this.#part = {
+      kind: 'texts',
+      codes,
+      hasNulls,
+      isJson: this.type.class === 'json',
+      ...this.#blockDictionary.entries,
+    };
   }
 }
 
@@ -318,7 +326,9 @@ export function valuesIn(part: ColumnPart, rows: Int32Array | undefined, from: n
     case 'texts':
       for (let i = 0; i < length; i++) {
         const code = part.codes[rows === undefined ? from + i : rows[i]!]!;
-        found[i] = code === NO_TEXT ? null : entryAt(part, code);
+        if (code === NO_TEXT) found[i] = null;
+        else if (part.isJson === true) found[i] = decodeJson(part.bytes.subarray(part.ends[code], part.ends[code + 1]));
+        else found[i] = entryAt(part, code);
       }
       return found;
     case 'wide': {

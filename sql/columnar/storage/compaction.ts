@@ -50,6 +50,16 @@ export function chooseMerge<Block extends SealedBlock>(
   return [];
 }
 
+/** Returns a block of format 2 that stores JSON documents as objects, or none. Rewriting it makes their paths fast. */
+export function chooseOutdated<Block extends SealedBlock>(
+  blocks: readonly Block[],
+  columns: readonly ColumnInfo[],
+): readonly Block[] {
+  const documents = columns.filter(({ type }) => type.class === 'json');
+  const block = blocks.find(({ segment }) => documents.some(({ id }) => segment.summary(id)?.kind === 'values'));
+  return block === undefined ? [] : [block];
+}
+
 /** Returns as many candidates from `start` on as fit into one block, and at least one. */
 function fitting<Block>(candidates: readonly Candidate<Block>[], start: number): { blocks: Block[]; fullness: number } {
   const blocks: Block[] = [];
@@ -91,7 +101,9 @@ export function mergeBlocks(
   for (const { id, type, originDefault = null } of columns) {
     const column = new Column(type, dictionaryOf(id));
     for (const { segment, kept } of sources) {
-      const part = segment.readOnce(id);
+      const stored = segment.readOnce(id);
+      // JSON documents are copied as bytes, which take far less memory than their objects.
+      const part = stored?.kind === 'texts' ? { ...stored, isJson: false } : stored;
       column.append(part ? valuesIn(part, kept, 0, 0) : new Array<Datum>(kept.length).fill(originDefault));
     }
     assert(column.length === length, 'a merged column has one value for each kept row');

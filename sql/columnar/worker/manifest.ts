@@ -10,8 +10,10 @@ import { pack, unpack } from '../../offload/packing.ts';
 import type { SavedTable } from '../storage/saved-table.ts';
 import type { SegmentFile } from '../storage/segments/segment-file.ts';
 
-/** The format version of the manifest and its files. A replica of another version is rebuilt. */
-export const FORMAT = 2;
+/** The format version of the manifest and its files. */
+export const FORMAT = 3;
+/** Format 2 differs only in how it stores JSON. A replica of any other version is rebuilt. */
+const READABLE_FORMATS: readonly number[] = [2, FORMAT];
 
 const CHECKSUM_BYTES = 4;
 
@@ -49,6 +51,6 @@ export function decodeManifest(file: Uint8Array, pathOf: (name: string) => strin
     throw new Error('the manifest has a wrong checksum');
   }
   const { format, table, ...rest } = deserialize(body) as Manifest;
-  if (format !== FORMAT) throw new Error(`the manifest has format ${format}`);
+  if (!READABLE_FORMATS.includes(format)) throw new Error(`the manifest has format ${format}`);
   return withPaths({ ...rest, table: unpack<TableInfo>(table) }, pathOf);
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { MemoryDisk } from '../../../base/index.ts';
-import { fieldTypes } from '../../../engine/index.ts';
+import { fieldTypes, Json } from '../../../engine/index.ts';
 import type { ReplicaCommand } from '../../../sql/columnar/replica-frames.ts';
 import { pack } from '../../../sql/offload/packing.ts';
 import { encodePairs } from '../../../sql/offload/pairs.ts';
@@ -57,18 +57,43 @@ test('the initial load of a replica fails if it contains a key twice', async () 
   }
 });
 
-test('the Arrow files of version 0.7.0 are replaced by a rebuilt replica', async () => {
-  const packed = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'columnar', 'files-of-0.7.0');
+async function diskWithFilesOf(version: string): Promise<MemoryDisk> {
+  const packed = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'columnar', `files-of-${version}`);
   const directory = `${DIRECTORY}/table-${table.id}`;
   const disk = new MemoryDisk();
   for (const name of await readdir(packed)) {
     await disk.replaceFile(`${directory}/${name.replace('.gz', '')}`, gunzipSync(await readFile(join(packed, name))));
   }
+  return disk;
+}
+
+test('the Arrow files of version 0.7.0 are replaced by a rebuilt replica', async () => {
+  const directory = `${DIRECTORY}/table-${table.id}`;
+  const disk = await diskWithFilesOf('0.7.0');
   assert.deepEqual(await disk.list(directory), ['1.arrow', 'blocks']);
   const fed = new FedReplica(disk, table);
   assert.equal(await fed.resume(), undefined);
   await fed.load(new Map([[3, [3]]]));
   await fed.replicas.idle();
   assert.deepEqual(await disk.list(directory), ['1.segment', 'manifest']);
+  fed.check();
+});
+
+test('a replica of version 0.12.0 is resumed, and compaction converts its JSON documents to the binary encoding', async () => {
+  const documents = tableOf([fieldTypes.json()]);
+  const fed = new FedReplica(await diskWithFilesOf('0.12.0'), documents);
+  fed.model = new Map([
+    [1, [new Json(['größe', 1.5])]],
+    [2, [null]],
+    [3, [Json.true]],
+  ]);
+  fed.nowMs = 1;
+  const kinds = () => fed.view()!.blocks.map((block) => block.summary(documents.columns[0]!.id)?.kind);
+  assert.equal(await fed.resume(), ts(1));
+  assert.deepEqual(kinds(), ['values']);
+  fed.check();
+  await fed.commit([]);
+  await fed.replicas.idle();
+  assert.deepEqual(kinds(), ['texts']);
   fed.check();
 });

@@ -1,12 +1,14 @@
 /**
  * Chooses the key under which the results of the row engine are memoized. A key is a number that the loop computes
  * cheaply, and that decides the expression's result. It combines what the expression reads of its columns, such as a
- * dictionary entry, the day of a time, or the value of a compiled subexpression.
+ * dictionary entry, a substring, a member of a JSON document, the day of a time, or the value of a compiled subexpression.
  */
 
 import { type CallExpression, type Expression, fieldTypes } from '../../../../engine/index.ts';
 import { isVolatile, sameExpression } from '../../../planning/plan/expressions.ts';
 import { NO_ID } from '../form.ts';
+import { Documents } from '../json/documents.ts';
+import { membersRead } from '../json/read-members.ts';
 import {
   compiledOf,
   EXACT,
@@ -18,7 +20,10 @@ import {
   type TermContext,
   withValues,
 } from '../terms/term-code.ts';
+import { substringKeys, substringOf } from '../text/substrings.ts';
+import { TextPool } from '../text/text-pool.ts';
 import { digitsOf, divided, divisible, inLocalTime, mayBeZero } from '../time/time-code.ts';
+import { ClassCache } from '../value-classes.ts';
 import { WidePool } from '../wide/wide-pool.ts';
 import { EXACT_TIME, periodOfArgument, periodOfFormat } from './periods.ts';
 
@@ -51,7 +56,7 @@ const NULL_KEY = 0.5;
 export function memoKeyOf(context: TermContext, expression: Expression): MemoKey | undefined {
   if (isVolatile(expression)) return undefined;
   const { writer, effects } = context;
-  const finder = new PartFinder(context);
+  const finder = new PartFinder(context, expression);
   const parts =
     expression.kind === 'call' ? finder.ofArguments(expression, EXACT_TIME) : finder.of(expression, EXACT_TIME);
   context.effects = effects;
@@ -88,8 +93,10 @@ function idTerm(code: string, count = MAX_ID): Term {
 
 class PartFinder {
   readonly #context: TermContext;
+  readonly #root: Expression;
 
-  constructor(context: TermContext) {
+  constructor(context: TermContext, root: Expression) {
+    this.#root = root;
     this.#context = context;
   }
 
@@ -103,7 +110,7 @@ class PartFinder {
   }
 
   ofArguments(call: CallExpression, wanted: number): readonly KeyPart[] | undefined {
-    const special = this.#ofFormattedUnixTime(call);
+    const special = this.#ofFormattedUnixTime(call) ?? this.#ofSubstring(call);
     if (special !== undefined) return special;
     const parts: KeyPart[] = [];
     for (const [at, arg] of call.args.entries()) {
@@ -131,6 +138,25 @@ class PartFinder {
     );
   }
 
+  #ofSubstring(call: CallExpression): readonly KeyPart[] | undefined {
+    const context = this.#context;
+    const { source, steps } = substringOf(context, call);
+    const term = steps.length > 0 && source.kind === 'column' ? context.tryTerm(source) : undefined;
+    const texts = term?.form.kind === 'id' ? term.form.values : undefined;
+    if (term === undefined || !(texts instanceof TextPool) || texts.size <= FEW_KEYS) return undefined;
+    const keys = context.constant(call, 'substrings', () => new ClassCache(texts, substringKeys(texts, steps)));
+    return [{ source: call, period: EXACT_TIME, term: idTerm(`${keys}.of(${term.code})`) }];
+  }
+
+  /** The expressions of a pipeline that read the same members share their keys, so each document is searched once. */
+  #memberKeys(documents: Documents, column: number): string {
+    const { writer, evaluation } = this.#context;
+    const paths = this.#context.shared(this.#root, `members of ${column}`, () =>
+      membersRead(this.#root, column, evaluation),
+    );
+    return writer.constant(documents, JSON.stringify(paths), () => new ClassCache(documents, documents.keysOf(paths)));
+  }
+
   /** A key is computed even in a branch that the row engine would not take, so it must neither warn nor fail. */
   #compiled(source: Expression, period: number): readonly KeyPart[] | undefined {
     const context = this.#context;
@@ -141,6 +167,8 @@ class PartFinder {
     const exact = (key: Term): KeyPart[] => [{ source, period: EXACT_TIME, term: key }];
     if (form.kind === 'real') return undefined;
     if (form.kind === 'id') {
+      if (form.values instanceof Documents && source.kind === 'column')
+        return exact(idTerm(`${this.#memberKeys(form.values, source.index)}.of(${code})`));
       // The id of a wide number is that of its row.
       return form.values instanceof WidePool ? undefined : exact(idTerm(code, form.values.size));
     }

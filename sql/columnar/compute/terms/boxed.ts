@@ -7,6 +7,8 @@ import { computedScaleOf, countWarnings, type Datum, type Decimal, type Expressi
 import { writeLimbs } from '../../storage/limbs.ts';
 import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
 import { boxOf, type Form, Unsupported, unboxTo, ValueList } from '../form.ts';
+import { Documents } from '../json/documents.ts';
+import { membersRead } from '../json/read-members.ts';
 import { memoKeyOf } from '../memo/memo-key.ts';
 import { MISSING, ResultCache } from '../memo/result-cache.ts';
 import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
@@ -196,7 +198,11 @@ function functionOf(
   const convert = results.convert();
   const countCall = callCounter(context, expression, frequency);
   const { columns, evaluateRow } = compiledOf(expression);
-  const boxes = columns.map((column) => boxOf(context.columns[column]!().form));
+  const boxes = columns.map((column) => {
+    const { form } = context.columns[column]!();
+    if (form.kind !== 'id' || !(form.values instanceof Documents)) return boxOf(form);
+    return form.values.decoderOf(membersRead(expression, column, evaluation));
+  });
   const row: Datum[] = new Array<Datum>((columns.at(-1) ?? -1) + 1).fill(null);
   return (...numbers) => {
     countCall?.();

@@ -70,7 +70,8 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
   const { effects } = context;
   const text = textTruth(context, call);
   if (text !== undefined && effects === context.effects) {
-    const truth = name === 'like' ? `(${text} || ${boxedTruth(context, call)})` : text;
+    const mayBeUndecided = name === 'like' || args.some((arg) => arg.kind === 'call');
+    const truth = mayBeUndecided ? `(${text} || ${boxedTruth(context, call)})` : text;
     context.effects = effects;
     return `(${truth} === ${wanted ? TRUE : FALSE})`;
   }

@@ -2,7 +2,15 @@
 
 import type { CallExpression, Expression, FieldType } from '../../../../engine/index.ts';
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
-import { comparedWith, type EntryCondition, EntryTest, FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
+import {
+  comparedWith,
+  type EntryCondition,
+  EntryTest,
+  FALSE,
+  onlyForAscii,
+  TRUE,
+  UNKNOWN,
+} from '../text/entry-test.ts';
 import { textOrderOf } from '../text/text-order.ts';
 import { TextPool } from '../text/text-pool.ts';
 import { likeCondition } from '../text/text-search.ts';
@@ -13,6 +21,8 @@ const FEW_ENTRIES = 1024;
 const MAX_LENGTH = 2 ** 32;
 /** The character sets whose bytes are those that a replica stores. */
 const UTF8: ReadonlySet<string> = new Set(['utf8mb4', 'utf8mb3']);
+/** The collations of particular languages are left out. In Turkish, for example, I is not the capital of i. */
+const IGNORES_ASCII_CASE = /^utf8mb[34]_(0900_a[is]|general|unicode|unicode_520)_ci$/;
 
 /** For each comparison, whether it holds if the left side is less, equal and greater. */
 const OUTCOMES: Readonly<Record<string, readonly [boolean, boolean, boolean]>> = {
@@ -90,19 +100,26 @@ export function textTruth(context: TermContext, call: CallExpression): string | 
   return `${compare}(${one.code}, ${other.code})`;
 }
 
+/** Strips LOWER or UPPER from a string whose collation ignores the case of ASCII letters. */
+function withoutCaseChange(value: Expression): Expression {
+  const changesCase = value.kind === 'call' && ['lower', 'lcase', 'upper', 'ucase'].includes(value.name);
+  return changesCase && IGNORES_ASCII_CASE.test(value.type.collation.name) ? value.args[0]! : value;
+}
+
 function entryTruth(
   context: TermContext,
   call: CallExpression,
-  [value, fixed]: readonly [Expression, Expression],
+  [tested, fixed]: readonly [Expression, Expression],
   conditionOf: (value: string | Uint8Array) => EntryCondition | undefined,
 ): string | undefined {
+  const value = withoutCaseChange(tested);
   const text = textOf(context, value);
   if (text === undefined || !isExecutionConstant(fixed) || (text.texts.size < FEW_ENTRIES && value.kind === 'column'))
     return undefined;
   const test = context.shared(call, 'test', () => {
     const wanted = context.tryTerm(fixed) && (context.fixedValue(fixed) as string | Uint8Array | null);
     const condition = wanted === null || wanted === undefined ? undefined : conditionOf(wanted);
-    return condition && new EntryTest(text.texts, condition);
+    return condition && new EntryTest(text.texts, value === tested ? condition : onlyForAscii(condition));
   });
   return test && `${context.writer.constant(test, 'test', () => test)}.truthAt(${text.code})`;
 }

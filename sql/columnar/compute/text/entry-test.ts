@@ -64,6 +64,24 @@ export class EntryTest {
   }
 }
 
+/** Restricts a condition to the entries that are ASCII, and leaves the others undecided. */
+export function onlyForAscii(condition: EntryCondition): EntryCondition {
+  return {
+    test: (run, entry) => (isAscii(run, entry) ? condition.test(run, entry) : UNDECIDED),
+    testAll: (run, results) => {
+      if (condition.testAll?.(run, results) !== true) return false;
+      for (let entry = 0; entry < results.length; entry++) if (!isAscii(run, entry)) results[entry] = UNDECIDED;
+      return true;
+    },
+  };
+}
+
+function isAscii({ encoding, bytes, ends }: TextRun, entry: number): boolean {
+  if (encoding === 'ascii') return true;
+  for (let at = ends[entry]!; at < ends[entry + 1]!; at++) if (bytes[at]! > 0x7f) return false;
+  return true;
+}
+
 /** Returns the condition that an entry is before, equal to or after `value`, as far as `passes` lists each case. */
 export function comparedWith(
   value: string | Uint8Array,

@@ -10,7 +10,7 @@ import { decodeArray, encodeArray, isStoredArray } from './array-codec.ts';
 import type { ChunkReader } from './chunk-reader.ts';
 import type { WordWriter } from './word-writer.ts';
 
-/** Serializes the values that have no typed array, such as JSON documents. */
+/** Serializes the values that have no typed array, such as the JSON documents of format 2. */
 export interface ValueCodec {
   pack(values: readonly Datum[]): Buffer;
   unpack(bytes: Uint8Array): Datum[];

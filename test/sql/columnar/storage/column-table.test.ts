@@ -156,9 +156,9 @@ describe('columnar replicas', () => {
   it('columnar replicas seal blocks early if large JSON documents fill them', () => {
     const table = tableOf([fieldTypes.json()]);
     const copy = new ColumnTable(table, ts(0), { ...memoryStorage(), partBytes: 100_000 });
-    const document = new Json(new Map([['lines', ['x'.repeat(30_000)]]]));
+    const document = (handle: number): Json => new Json(new Map([['lines', [handle, 'x'.repeat(30_000)]]]));
     // One transaction arrives in many batches.
-    for (let handle = 0; handle < 20; handle++) follow(copy, [changeOf(table, handle, [document], ts(1))]);
+    for (let handle = 0; handle < 20; handle++) follow(copy, [changeOf(table, handle, [document(handle)], ts(1))]);
     copy.resolve(ts(1));
     assert.deepEqual(
       copy.view(ts(1))?.blocks.map(({ length }) => length),
