@@ -1,7 +1,6 @@
 /**
  * Extracts single-column predicates from the conditions of a columnar scan, so that rows can be filtered before the
- * query's compiled code sees them. Extraction stops at the first condition that may raise a warning, because that
- * condition must be evaluated for every row.
+ * query's compiled code sees them.
  */
 
 import {
@@ -11,8 +10,12 @@ import {
   type EvaluationContext,
   type Expression,
 } from '../../../engine/index.ts';
-import { conjuncts, isExecutionConstant, isVolatile } from '../../planning/plan/expressions.ts';
+import { impliedRanges } from '../../execution/executor/implied-ranges/implied-ranges.ts';
+import { columnUids, conjuncts, isExecutionConstant, isVolatile, SWAPPED } from '../../planning/plan/expressions.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { PACK_ROWS } from '../storage/limits.ts';
+import { numberFormOf } from '../storage/number-form.ts';
+import type { TableView } from '../storage/table-view.ts';
 import { raisesNoWarnings } from './fixed.ts';
 import { comparableNumber, type OrderedForm, storedFormOf } from './form.ts';
 
@@ -22,34 +25,76 @@ export interface Bound {
   readonly isIncluded: boolean;
 }
 
+export interface NumberRange {
+  readonly low: Bound;
+  readonly high: Bound;
+}
+
 export type ColumnPredicate = { readonly column: ColumnInfo } & (
-  | { readonly kind: 'range'; readonly low: Bound; readonly high: Bound }
+  | ({ readonly kind: 'range' } & NumberRange)
   | { readonly kind: 'members'; readonly members: readonly number[] }
   | { readonly kind: 'other than'; readonly number: number }
   /** A predicate on a string column. It is also called for NULL. */
   | { readonly kind: 'text'; passes(text: Datum): boolean }
 );
 
+/** Zone maps can also test whether a column is in one of several ranges. */
+export type PackPredicate =
+  | ColumnPredicate
+  | { readonly column: ColumnInfo; readonly kind: 'ranges'; readonly ranges: readonly NumberRange[] };
+
 type Call = Extract<Expression, { kind: 'call' }>;
 
-const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
 
-/** Returns the predicates in `conditions`, which refer to the scan's columns and must be given in evaluation order. */
-export function columnPredicatesOf(
+/**
+ * Returns the predicates in `conditions`, which refer to the scan's columns and must be given in evaluation order.
+ *
+ * Single rows are not dropped ahead of a condition that may warn. Packs are, as an index or a partition would skip their
+ * rows, unless the scan has so few rows that it may as well raise all warnings.
+ */
+export function scanPredicatesOf(
   plan: PhysicalScan,
   conditions: readonly Expression[],
+  { blocks }: TableView,
   evaluation: EvaluationContext,
-): readonly ColumnPredicate[] {
-  const predicates: ColumnPredicate[] = [];
+): { readonly forRows: readonly ColumnPredicate[]; readonly forPacks: readonly PackPredicate[] } {
+  const isSmall = blocks.length <= 1 && (blocks[0]?.length ?? 0) <= PACK_ROWS;
+  const forRows: ColumnPredicate[] = [];
+  const forPacks: PackPredicate[] = [];
+  let mayHaveWarned = false;
   for (const condition of conditions.flatMap(conjuncts)) {
-    if (!raisesNoWarnings(condition, evaluation)) break;
-    const predicate = condition.kind === 'call' ? predicateOf(condition, plan, evaluation) : undefined;
-    if (predicate !== undefined) predicates.push(predicate);
+    const isQuiet = raisesNoWarnings(condition, evaluation);
+    mayHaveWarned ||= !isQuiet;
+    if (isVolatile(condition) || (mayHaveWarned && isSmall)) break;
+    const predicate = isQuiet && condition.kind === 'call' ? predicateOf(condition, plan, evaluation) : undefined;
+    if (predicate !== undefined && !mayHaveWarned) forRows.push(predicate);
+    forPacks.push(...(predicate === undefined ? impliedPredicates(condition, plan, evaluation) : [predicate]));
   }
-  return predicates;
+  return { forRows, forPacks };
+}
+
+function impliedPredicates(
+  condition: Expression,
+  plan: PhysicalScan,
+  evaluation: EvaluationContext,
+): readonly PackPredicate[] {
+  return [...columnUids(condition)].flatMap((index): PackPredicate[] => {
+    const column = columnAt(plan, index);
+    const form = column && numberFormOf(column.type);
+    if (column === undefined || form === undefined) return [];
+    const boundOf = (value: Datum | undefined): Bound | undefined => {
+      const number = value === undefined ? undefined : comparableNumber(form, value);
+      return number === undefined ? undefined : { number, isIncluded: true };
+    };
+    const ranges = impliedRanges([condition], { index, type: column.type }, evaluation)?.map(({ low, high }) => ({
+      low: boundOf(low) ?? NO_LOW,
+      high: boundOf(high) ?? NO_HIGH,
+    }));
+    return ranges === undefined ? [] : [{ column, kind: 'ranges', ranges }];
+  });
 }
 
 /** Returns undefined for the hidden row id. */
@@ -64,7 +109,7 @@ function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationConte
   if (index === undefined || column === undefined) return undefined;
   const form = storedFormOf(column.type, evaluation.timeZone);
   if (form !== undefined) return numericPredicateOf(call, column, form, evaluation);
-  if (column.type.class !== 'string' || isVolatile(call)) return undefined;
+  if (column.type.class !== 'string') return undefined;
   const row = new Array<Datum>(index + 1).fill(null);
   const passes = (text: Datum): boolean => {
     row[index] = text;
@@ -92,9 +137,10 @@ function numericPredicateOf(
       : undefined;
   }
   const [value, operator, fixed] = isExecutionConstant(first)
-    ? [second, MIRRORED[name], first]
-    : [first, MIRRORED[name] && name, second];
-  if (operator === undefined || value.kind !== 'column' || !isExecutionConstant(fixed)) return undefined;
+    ? [second, SWAPPED[name], first]
+    : [first, SWAPPED[name] && name, second];
+  if (operator === undefined || operator === '<=>' || value.kind !== 'column' || !isExecutionConstant(fixed))
+    return undefined;
   const number = numberOf(fixed);
   if (number === undefined) return undefined;
   if (operator === '<>') return { column, kind: 'other than', number };

@@ -4,7 +4,7 @@ import { lowerBound } from '../../../base/index.ts';
 import type { ColumnInfo } from '../../../engine/index.ts';
 import { PACK_ROWS } from '../storage/limits.ts';
 import type { BlockView } from '../storage/table-view.ts';
-import type { ColumnPredicate } from './column-predicates.ts';
+import type { PackPredicate } from './column-predicates.ts';
 import { boundsIn, type NumberColumn } from './number-rows.ts';
 
 /** A range of row positions. `to` is exclusive. */
@@ -37,12 +37,12 @@ export interface Extreme {
 export class ZoneMapFilter {
   #extremes: readonly (Extreme & { readonly column: ColumnInfo | undefined })[] | undefined;
   readonly #keys: JoinKeys[] = [];
-  readonly #predicates: readonly ColumnPredicate[];
+  readonly #predicates: readonly PackPredicate[];
   /** The number of packs in all blocks examined so far. */
   packs = 0;
   skipped = 0;
 
-  constructor(predicates: readonly ColumnPredicate[]) {
+  constructor(predicates: readonly PackPredicate[]) {
     this.#predicates = predicates;
   }
 
@@ -105,16 +105,17 @@ function mayHaveKey(block: BlockView, pack: number, keys: JoinKeys): boolean {
   return keys.sorted[lowerBound(keys.sorted, least)]! <= greatest;
 }
 
-function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): boolean {
+function mayPassIn(block: BlockView, pack: number, predicate: PackPredicate): boolean {
   const summary = block.summary(predicate.column.id);
   if ((summary?.kind !== 'numbers' && summary?.kind !== 'wide') || predicate.kind === 'text') return true;
   const [least, greatest] = [summary.packs[2 * pack]!, summary.packs[2 * pack + 1]!];
   if (predicate.kind === 'members') return predicate.members.some((number) => number >= least && number <= greatest);
   if (predicate.kind === 'other than')
     return summary.kind === 'wide' || least !== greatest || least !== predicate.number;
-  const { low, high } = predicate;
-  // The bounds of wide numbers are rounded, so a value may be beyond a constant although its bound equals it.
-  if (summary.kind === 'wide') return greatest >= low.number && least <= high.number;
-  const reachesLow = low.isIncluded ? greatest >= low.number : greatest > low.number;
-  return reachesLow && (high.isIncluded ? least <= high.number : least < high.number);
+  return (predicate.kind === 'ranges' ? predicate.ranges : [predicate]).some(({ low, high }) => {
+    // The bounds of wide numbers are rounded, so a value may be beyond a constant although its bound equals it.
+    if (summary.kind === 'wide') return greatest >= low.number && least <= high.number;
+    const reachesLow = low.isIncluded ? greatest >= low.number : greatest > low.number;
+    return reachesLow && (high.isIncluded ? least <= high.number : least < high.number);
+  });
 }

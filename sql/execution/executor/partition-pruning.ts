@@ -26,6 +26,7 @@ import {
   rangeOf,
   valueFunction,
 } from '../../schema/partition/partition-function.ts';
+import { withImpliedRanges } from './implied-ranges/partition-condition.ts';
 import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
 import { END, type Interval, type KeyTree } from './key-intervals.ts';
 import { after, MIN_NOT_NULL } from './key-limits.ts';
@@ -41,9 +42,18 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
   const leaves = partitionLeaves(partitioning);
   const named = access.named ?? leaves.map((_, at) => at);
   const { partitions, subpartitions } = partitionFunction(table);
-  const outer = compileChoice(table, partitions, partitioning.partitions.length, access.condition);
-  const inner =
-    subpartitions && compileChoice(table, subpartitions, subpartitionCount(partitioning), access.subcondition);
+  const { filters = [] } = access;
+  const choiceOf = (
+    chooser: PartitionSelector,
+    count: number,
+    known: KeyCondition | undefined,
+  ): PartChoice | undefined => {
+    if (filters.length === 0) return compileChoice(table, chooser, count, known);
+    return (context) =>
+      compileChoice(table, chooser, count, withImpliedRanges(known, filters, table, chooser, context))?.(context);
+  };
+  const outer = choiceOf(partitions, partitioning.partitions.length, access.condition);
+  const inner = subpartitions && choiceOf(subpartitions, subpartitionCount(partitioning), access.subcondition);
   if (outer === undefined && inner === undefined) return () => named;
   return (context) => {
     const chosen = outer?.(context);

@@ -14,7 +14,7 @@ import {
   operandsOf,
   timestampBound,
 } from '../../../engine/index.ts';
-import { columnUids, isVolatile, NEGATED, touches, uidsOf } from '../plan/expressions.ts';
+import { columnUids, isVolatile, NEGATED, SWAPPED, touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 
@@ -35,16 +35,6 @@ export function keyFacts(source: DataSource): readonly KeyFact[] {
 }
 
 type Fact = Omit<KeyFact, 'source'>;
-
-const SWAPPED: Readonly<Record<string, string>> = {
-  '=': '=',
-  '<=>': '<=>',
-  '<>': '<>',
-  '<': '>',
-  '<=': '>=',
-  '>': '<',
-  '>=': '<=',
-};
 
 const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
 

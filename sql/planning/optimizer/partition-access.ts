@@ -1,14 +1,14 @@
 /** Plan-time partition selection, from a PARTITION clause and from the conditions on the partition columns. */
 
-import { partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Identifier } from '../../../parser/index.ts';
 import { type PartitionSelector, partitionFunction } from '../../schema/partition/partition-function.ts';
-import type { ExpressionMap } from '../plan/expressions.ts';
+import { type ExpressionMap, rewrite, touches, uidsOf } from '../plan/expressions.ts';
 import { mapCondition } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
 import { type AccessPath, offsetOf, providesOrder } from './access-path.ts';
-import { keyFacts } from './column-conditions.ts';
+import { type KeyFact, keyFacts } from './column-conditions.ts';
 import { conditionOver } from './index-conditions.ts';
 
 /**
@@ -42,12 +42,32 @@ export function namedPartitions(
 export function partitionAccess(source: DataSource, map: ExpressionMap): PartitionAccess | undefined {
   if (source.table.partitioning === undefined) return undefined;
   const { partitions, subpartitions } = partitionFunction(source.table);
-  const conditions = keyFacts(source).map(({ condition }) => condition);
+  const facts = keyFacts(source);
+  const conditions = facts.map(({ condition }) => condition);
   const over = (chooser: PartitionSelector | undefined): KeyCondition | undefined => {
     const condition = chooser && conditionOver(chooser.offsets, conditions);
     return condition && mapCondition(condition, map);
   };
-  return { named: source.partitions, condition: over(partitions), subcondition: over(subpartitions) };
+  return {
+    named: source.partitions,
+    condition: over(partitions),
+    subcondition: over(subpartitions),
+    filters: otherFilters(source, facts, map),
+  };
+}
+
+function otherFilters(source: DataSource, facts: readonly KeyFact[], map: ExpressionMap): readonly Expression[] {
+  const { offsets } = partitionFunction(source.table);
+  const partitioning = uidsOf(source.columns.filter((_, at) => offsets.includes(source.offsets[at]!)));
+  const analyzed = new Set(facts.map((fact) => fact.source));
+  const byOffset = (node: Expression): Expression | undefined => {
+    if (node.kind === 'call') return undefined;
+    const index = node.kind === 'column' ? offsetOf(source, node.index) : undefined;
+    return node.kind === 'column' && index !== undefined ? { ...node, index } : map(node);
+  };
+  return source.conditions
+    .filter((condition) => touches(condition, partitioning) && !analyzed.has(condition))
+    .map((condition) => rewrite(condition, byOffset));
 }
 
 /**

@@ -171,6 +171,17 @@ export function integerConstant(value: number): Expression {
 
 export const COMPARISON_OPERATORS = ['=', '<=>', '<>', '<', '<=', '>', '>='];
 
+/** Maps a comparison operator to the one that has the same result for swapped operands. */
+export const SWAPPED: Readonly<Record<string, string>> = {
+  '=': '=',
+  '<=>': '<=>',
+  '<>': '<>',
+  '<': '>',
+  '<=': '>=',
+  '>': '<',
+  '>=': '<=',
+};
+
 /** Maps a comparison operator to its negation. `<=>` has none. */
 export const NEGATED: Readonly<Record<string, ComparisonOperator>> = {
   '=': '<>',

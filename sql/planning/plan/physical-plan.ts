@@ -84,6 +84,8 @@ export interface PartitionAccess {
   readonly named: readonly number[] | undefined;
   readonly condition: KeyCondition | undefined;
   readonly subcondition: KeyCondition | undefined;
+  /** The other filters on partitioning columns, such as `YEAR(at) = 2024`. A column's index is its offset in the table. */
+  readonly filters?: readonly Expression[];
 }
 
 /** One bound of a key part, inclusive unless `open`. */

@@ -3,7 +3,7 @@
 import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engine/index.ts';
 import { columnOf } from '../../plan-properties.ts';
 import type { TableView } from '../../storage/table-view.ts';
-import { type Bound, type ColumnPredicate, columnAt, columnPredicatesOf } from '../column-predicates.ts';
+import { type Bound, type ColumnPredicate, columnAt, scanPredicatesOf } from '../column-predicates.ts';
 import { raisesNoWarnings } from '../fixed.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';
 import { ColumnSource } from '../source.ts';
@@ -20,12 +20,12 @@ export function scanStream(
   demand: StreamRequirements,
 ): Stream {
   const { conditions } = plan;
-  const predicates = columnPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], evaluation);
   const view = run.viewOf(plan, run.context.evaluation);
+  const { forRows, forPacks } = scanPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], view, evaluation);
   const cutoff = cutoffPast(demand.cutoff, conditions, evaluation);
   const sorted = cutoff && columnAt(plan, cutoff.column);
   const zoneMaps = new ZoneMapFilter(
-    cutoff && sorted ? [...predicates, ...cutoffPredicates(cutoff, sorted, view)] : predicates,
+    cutoff && sorted ? [...forPacks, ...cutoffPredicates(cutoff, sorted, view)] : forPacks,
   );
   const extremes = conditions.every((condition) => raisesNoWarnings(condition, evaluation))
     ? demand.extremes
@@ -33,7 +33,7 @@ export function scanStream(
   if (extremes !== undefined) zoneMaps.keepBeyond(extremes, (index) => columnAt(plan, index));
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
-  const runtimeFilter = new RuntimeFilter(view.blocks, predicates);
+  const runtimeFilter = new RuntimeFilter(view.blocks, forRows);
   for (const { side, columns } of filtersPast(demand.filters ?? [], conditions, evaluation)) {
     const { table } = side;
     for (const [k, index] of columns.entries()) {
