@@ -1,6 +1,6 @@
 /** A ResultWriter that converts a statement's result rows to JavaScript objects or arrays. */
 
-import type { Batch, TimeZone } from '../engine/index.ts';
+import { type Batch, declaredName, type TimeZone } from '../engine/index.ts';
 import type { OkResult, ResultColumn, ResultWriter } from '../sql/index.ts';
 import type { Field, Result } from './api.ts';
 import { type ToValue, valueFunction } from './values.ts';
@@ -59,7 +59,7 @@ export class RowsWriter implements ResultWriter {
 }
 
 function fieldOf({ name, table, type }: ResultColumn): Field {
-  return { name, table, type: type.geometry?.kind ?? type.name, nullable: type.nullable };
+  return { name, table, type: declaredName(type), nullable: type.nullable };
 }
 
 /** Sets a property, even if the column is named `__proto__`. */

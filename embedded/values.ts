@@ -14,6 +14,7 @@ import {
   localTimeAt,
   type TimeZone,
   textFunction,
+  unpackVector,
 } from '../engine/index.ts';
 import { type BoundParameter, boundBytes, boundText } from '../sql/index.ts';
 import { ArgumentError } from './errors.ts';
@@ -38,6 +39,7 @@ export function valueFunction(type: FieldType, zone: TimeZone): ToValue {
     case 'real':
       return (value) => value;
     case 'bytes':
+      if (type.vector !== undefined) return (value) => unpackVector(value as Uint8Array);
       return type.charset.name === 'binary' ? (value) => Buffer.from(value as Uint8Array) : textOf;
     case 'datetime':
       return (value) => dateOf(value as DateTime, zone);

@@ -12,6 +12,9 @@ export {
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
 export { shownBytes, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
+export { INDEX_FUNCTIONS, type IndexMetric, vectorDistance } from './embedding/distance.ts';
+export { FLOAT_BYTES, parseVector, unpackVector, vectorText, vectorType } from './embedding/vector-value.ts';
+export { lazyWorkspace, type Workspace } from './embedding/workspace.ts';
 export { decodeBatch, encodeBatch } from './encoding/batch-codec.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
 export { FixedWidthPairs } from './encoding/fixed-width-pairs.ts';
@@ -112,6 +115,7 @@ export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/c
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, timestampBound } from './expression/cast/timestamp-comparison.ts';
+export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
 export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
 export {
@@ -164,6 +168,7 @@ export { type JsonValueOptions, resolveJsonValue } from './expression/functions/
 export { type LikePiece, likeMatcher, likePieces, nameMatcher } from './expression/functions/like.ts';
 export { roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
+export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
 export { insertCell, mergePatch, putJson, removeJson } from './expression/json/change-json.ts';
@@ -288,6 +293,7 @@ export { Decimal, MAX_DECIMAL_PRECISION, MAX_DECIMAL_SCALE, parseDecimalPrefix }
 export { quotientScale } from './types/decimal-division.ts';
 export {
   computedScaleOf,
+  declaredName,
   declaredType,
   type FieldType,
   isBitString,

@@ -29,6 +29,7 @@ export function storedColumns({ columns }: Table): readonly Column[] {
 export function readExpression(column: Column): string {
   const [name, kind] = [quoteIdentifier(column.name), kindOf(column)];
   if (kind === 'float') return `${name} + 0e0`;
+  if (column.type === 'vector') return `CAST(${name} AS BINARY)`;
   return kind === 'bits' ? `CAST(${name} AS UNSIGNED)` : name;
 }
 

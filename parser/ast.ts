@@ -814,6 +814,8 @@ export type DataTypeName = Exclude<TypeName, 'null'> | 'vector' | SpatialTypeNam
 
 export interface DataType {
   readonly name: DataTypeName;
+  /** VECTOR was written after LONGBLOB, as the binlog does. */
+  readonly followsBlob?: true;
   /** Characters, bytes, bits, display width, precision of DECIMAL and FLOAT(p), or fraction digits of temporal types. */
   readonly length: number | undefined;
   /** Scale of DECIMAL(p,s), FLOAT(m,d), DOUBLE(m,d). */

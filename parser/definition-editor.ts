@@ -54,6 +54,22 @@ export class DefinitionEditor {
     for (const { to } of this.#find(key)) this.#inserted.set(to - 1, sourceOf(` ${text} `));
   }
 
+  /** Gives MySQL a binary string for each VECTOR type, which follows in a comment that only Shoal executes. */
+  commentOutVectorTypes(): void {
+    const { source, starts, ends } = this.#tokens;
+    for (const [key, replacement] of [
+      ['vector-type', 'LONGBLOB'],
+      ['vector-cast', 'BINARY'],
+    ] as const) {
+      for (const { from, to } of this.#find(key)) {
+        if (this.#omitted.has(from)) continue;
+        const words = starts.slice(from, to).map((start, i) => source.slice(start, ends[from + i]));
+        this.#inserted.set(to - 1, ` ${replacement} /*T![vector] ${words.join('')} */ `);
+      }
+      this.omit(key);
+    }
+  }
+
   toString(): string {
     const { source, starts, ends } = this.#tokens;
     this.#omitLeftovers();

@@ -75,6 +75,8 @@ export type ClauseKey =
   | 'encryption'
   | 'read-only'
   | 'obsolete-engine'
+  | 'vector-type'
+  | 'vector-cast'
   | 'granted-object'
   | 'current-user';
 
@@ -101,6 +103,13 @@ export class DefinitionParser extends DmlParser {
 
   protected override takeIdentifier(): Identifier {
     return this.clause(this.index, super.takeIdentifier());
+  }
+
+  protected override vectorDimension(clause?: 'vector-type' | 'vector-cast'): number | undefined {
+    const from = this.index;
+    const dimension = super.vectorDimension();
+    this.clause(from, clause);
+    return dimension;
   }
 
   /** Parses MariaDB's IF EXISTS or IF NOT EXISTS in a position where MySQL does not allow it. */

@@ -134,6 +134,8 @@ class Lexer {
   readonly #tokens: TokenList;
   #position: number;
   #insideVersionComment: boolean;
+  /** A TiDB feature comment is open inside a version comment. */
+  #insideNestedComment = false;
   /** Set after a dot: the next word is a name, whatever it looks like. */
   #nameFollows = false;
 
@@ -254,7 +256,8 @@ class Lexer {
       else if (char === 0x2f && codeAt(source, start + 1) === 0x2a) {
         if (!this.#comment(start)) return;
       } else if (char === 0x2a && this.#insideVersionComment && codeAt(source, start + 1) === 0x2f) {
-        this.#insideVersionComment = false;
+        this.#insideVersionComment = this.#insideNestedComment;
+        this.#insideNestedComment = false;
         this.#remove(start, start + 2);
       } else return;
     }
@@ -343,6 +346,7 @@ class Lexer {
       if (close < 0) return false;
       at = close + 1;
     }
+    this.#insideNestedComment = this.#insideVersionComment;
     this.#insideVersionComment = true;
     this.#remove(start, at);
     return true;

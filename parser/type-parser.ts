@@ -50,7 +50,6 @@ const LENGTH_TYPES = new Map<string, DataTypeName>([
   ['MEDIUMBLOB', 'mediumblob'],
   ['LONGBLOB', 'longblob'],
   ['JSON', 'json'],
-  ['VECTOR', 'vector'],
 ]);
 
 const TEXT_TYPES = new Map<string, DataTypeName>([
@@ -85,7 +84,6 @@ const CAST_TYPES = new Map<string, CastTypeName>([
   ['FLOAT', 'float'],
   ['DOUBLE', 'double'],
   ['JSON', 'json'],
-  ['VECTOR', 'vector'],
 ]);
 
 interface CharsetAttributes {
@@ -99,6 +97,9 @@ const NO_CHARSET: CharsetAttributes = { charset: undefined, binaryCollation: fal
 export class TypeParser extends LiteralParser {
   /** Parses a column's type with its attributes, up to the column options. */
   protected dataType(): DataType {
+    if (this.is('VECTOR')) return plainType('vector', this.vectorDimension('vector-type'));
+    if (this.#acceptBeforeVector('LONGBLOB'))
+      return { ...plainType('vector', this.vectorDimension()), followsBlob: true };
     const word = this.symbol;
     const integer = INTEGER_TYPES.get(word);
     if (integer !== undefined) {
@@ -122,6 +123,21 @@ export class TypeParser extends LiteralParser {
       return plainType(spatial, undefined);
     }
     return this.#otherType();
+  }
+
+  /** The binlog has a type that MySQL 8.0 knows, followed by VECTOR in a comment that only Shoal executes. */
+  #acceptBeforeVector(type: 'LONGBLOB' | 'BINARY'): boolean {
+    return this.peekIs(1, 'VECTOR') && !this.peekIs(2, ':') && this.accept(type);
+  }
+
+  /** Parses VECTOR[<FLOAT>][(n)]. A subclass records its position as `_clause`. */
+  protected vectorDimension(_clause?: 'vector-type' | 'vector-cast'): number | undefined {
+    this.expect('VECTOR');
+    if (this.accept('<')) {
+      this.expectOneOf('FLOAT', 'FLOAT4');
+      this.expect('>');
+    }
+    return this.optionalLength();
   }
 
   #numeric(name: DataTypeName, length: number | undefined, scale: number | undefined): DataType {
@@ -274,6 +290,8 @@ export class TypeParser extends LiteralParser {
   }
 
   #castBase(): CastType {
+    if (this.is('VECTOR')) return plainCast('vector', this.vectorDimension('vector-cast'));
+    if (this.#acceptBeforeVector('BINARY')) return plainCast('vector', this.vectorDimension());
     const word = this.symbol;
     const name = CAST_TYPES.get(word) ?? SPATIAL_TYPES.get(word);
     if (name !== undefined) {

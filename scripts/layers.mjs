@@ -68,6 +68,7 @@ const SUBFOLDER_ORDER = {
     'types',
     'geometry',
     'fulltext',
+    'embedding',
     'schema',
     'vector',
     'encoding',

@@ -16,7 +16,7 @@ type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 function formatter(type: FieldType): (value: NonNullable<Datum>) => string {
   const text = textFunction(type);
   return (value) => {
-    const isBinary = value instanceof Uint8Array && type.class === 'bytes' && type.charset.name === 'binary';
+    const isBinary = value instanceof Uint8Array && type.vector === undefined && type.charset.name === 'binary';
     const shown = isBinary ? `0x${Buffer.from(value.subarray(0, MAX_VALUE_CHARACTERS)).toString('hex')}` : text(value);
     return shown.length > MAX_VALUE_CHARACTERS ? `${detachString(shown.slice(0, MAX_VALUE_CHARACTERS))}…` : shown;
   };

@@ -17,6 +17,7 @@ import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
 import { cut, error, type SqlWarning } from './sql-error.ts';
 import { ttlErrors } from './ttl-errors.ts';
+import { vectorErrors } from './vector-errors.ts';
 import { windowErrors } from './window-errors.ts';
 
 /** Escapes the NUL bytes that pad a BINARY value. */
@@ -39,6 +40,7 @@ export const sqlErrors = {
   ...partitionErrors,
   ...placementErrors,
   ...ttlErrors,
+  ...vectorErrors,
   ...programErrors,
   ...recoveryErrors,
   ...accountErrors,

@@ -1,5 +1,6 @@
 /** Comparators for the values of one type, used by sorting, merging, MIN, MAX and the comparison operators. */
 
+import { compareVectors } from '../embedding/vector-value.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
@@ -24,7 +25,7 @@ export function comparatorOf(type: FieldType): Comparator {
       return (left, right) => (left === right ? 0 : collation.compare(left as string, right as string));
     }
     case 'bytes':
-      return (left, right) => compareBytes(left as Uint8Array, right as Uint8Array);
+      return (type.vector === undefined ? compareBytes : compareVectors) as Comparator;
     case 'datetime':
       if (type.name === 'timestamp') return (left, right) => (left as DateTime).compareInstant(right as DateTime);
       return (left, right) => (left as DateTime).compare(right as DateTime);

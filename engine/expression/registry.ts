@@ -35,6 +35,7 @@ import { spatialRelationFunctions } from './functions/spatial-relations.ts';
 import { stringBasicFunctions } from './functions/string-basic.ts';
 import { stringCodecFunctions } from './functions/string-codec.ts';
 import { userLockFunctions } from './functions/user-locks.ts';
+import { vectorFunctions } from './functions/vector.ts';
 import { xmlFunctions } from './functions/xml.ts';
 
 const functions = new Map<string, FunctionDefinition>();
@@ -64,6 +65,7 @@ for (const definition of [
   loadFile,
   ...amountFunctions,
   ...xmlFunctions,
+  ...vectorFunctions,
   ...spatialConversionFunctions,
   ...spatialIoFunctions,
   ...spatialPartFunctions,

@@ -4,9 +4,11 @@
  */
 
 import { sqlErrors } from '../errors/sql-errors.ts';
+import { isVector } from './cast/vector-cast.ts';
 import { deriveComputedScale } from './computed-scale.ts';
 import type { ResolveOptions } from './definition.ts';
 import type { Expression } from './expression.ts';
+import { overloadForVectors } from './functions/vector.ts';
 import { findFunction } from './registry.ts';
 import { refuseGeometries } from './spatial/refuse-geometries.ts';
 
@@ -28,5 +30,6 @@ export function resolveFunction(name: string, args: readonly Expression[], optio
     throw sqlErrors.wrongParamcountToNativeFct(name);
   }
   refuseGeometries(name, args);
-  return deriveComputedScale(definition.resolve(args, options));
+  const overload = args.some(isVector) ? overloadForVectors(definition) : definition;
+  return deriveComputedScale(overload.resolve(args, options));
 }

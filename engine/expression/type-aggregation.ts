@@ -3,9 +3,11 @@
  * manual, "Flow Control Functions"; MySQL's field_type_merge).
  */
 
+import { vectorType } from '../embedding/vector-value.ts';
 import type { FieldType, TypeName } from '../types/field-type.ts';
 import { resolveCast } from './cast/explicit-cast.ts';
 import { castNode, castTo, castToText } from './cast/implicit-cast.ts';
+import { castToVector } from './cast/vector-cast.ts';
 import { aggregateCollations } from './collation-aggregation.ts';
 import { hasComputedScale, roundedToDeclaredScale } from './computed-scale.ts';
 import type { ResolveOptions } from './definition.ts';
@@ -55,6 +57,10 @@ function aggregateNonStrings(types: readonly FieldType[]): FieldType | undefined
   if (types.every((type) => isNumeric(type.class))) return aggregateNumbers(types);
   if (types.every((type) => isTemporal(type.class))) return aggregateTemporals(types);
   if (types.every((type) => type.class === 'json')) return first;
+  if (types.some((type) => type.vector !== undefined))
+    return vectorType(
+      types.map(({ vector }) => vector?.dimension).reduce((one, other) => (one === other ? one : undefined)),
+    );
   if (types.every((type) => type.geometry !== undefined)) {
     const isOneKind = types.every((type) => type.geometry?.kind === first.geometry?.kind);
     return { ...first, geometry: { kind: (isOneKind && first.geometry?.kind) || 'geometry' } };
@@ -160,6 +166,7 @@ export function castToAggregated(
       return expression;
     case 'string':
     case 'bytes':
+      if (type.vector !== undefined) return castToVector(expression);
       return from.class === 'null' ? expression : castToText(expression, type.collation);
     case 'decimal':
       if (options.keepDigits === true || from.class === 'null') return castTo(expression, 'decimal', type.collation);

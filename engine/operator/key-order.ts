@@ -111,7 +111,7 @@ export class KeyOrder {
         break;
       }
       case 'bytes':
-        fill(heads, values, (value) => bytesSortPrefix(value as Uint8Array));
+        fill(heads, values, (value) => (type.vector !== undefined ? 0 : bytesSortPrefix(value as Uint8Array)));
         break;
       case 'json':
         fill(heads, values, () => 0);

@@ -76,6 +76,8 @@ export interface FieldType {
   readonly elements: readonly string[];
   /** For a spatial type, the geometry type and the required SRID, if any. */
   readonly geometry?: { readonly kind: string; readonly srid?: number | undefined } | undefined;
+  /** Marks a VECTOR, which is a LONGBLOB of packed floats. Without a dimension, it has any number of them. */
+  readonly vector?: { readonly dimension?: number | undefined } | undefined;
   /** Marks a BIT value that is displayed as a number, as IFNULL and similar functions return it. */
   readonly inDigits?: true | undefined;
 }
@@ -83,6 +85,11 @@ export interface FieldType {
 /** Returns whether values of this type are BIT values that convert to strings as raw bytes. */
 export function isBitString(type: FieldType): boolean {
   return type.name === 'bit' && type.inDigits !== true;
+}
+
+/** Returns the name of the type in SQL, which differs from `name` for the types that are stored as a LONGBLOB. */
+export function declaredName(type: FieldType): string {
+  return type.geometry?.kind ?? (type.vector === undefined ? type.name : 'vector');
 }
 
 /** Returns the most fraction digits that a value of the type has. */

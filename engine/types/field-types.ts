@@ -182,7 +182,9 @@ function real(
 
 export function withNullable(type: FieldType, nullable: boolean): FieldType {
   if (type.nullable === nullable) return type;
-  return 'geometry' in type || 'inDigits' in type ? { ...type, nullable } : make(type.name, type.class, type, nullable);
+  return 'geometry' in type || 'vector' in type || 'inDigits' in type
+    ? { ...type, nullable }
+    : make(type.name, type.class, type, nullable);
 }
 
 export function notNull(type: FieldType): FieldType {

@@ -1,6 +1,6 @@
 /** The rows of information_schema.COLUMNS. */
 
-import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
+import { type ColumnInfo, declaredName, type FieldType, type TableInfo } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
 import { typeText } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
@@ -37,7 +37,7 @@ const COLUMNS: ColumnFunctions<DescribedColumn> = {
   ORDINAL_POSITION: ({ position }) => position,
   COLUMN_DEFAULT: ({ column }, { statement }) => defaultText(columnInZone(column, statement.evaluation.timeZone)),
   IS_NULLABLE: ({ type }) => (type.nullable ? 'YES' : 'NO'),
-  DATA_TYPE: ({ column, type }) => type.geometry?.kind ?? column.declaredType ?? type.name,
+  DATA_TYPE: ({ type }) => declaredName(type),
   CHARACTER_MAXIMUM_LENGTH: ({ type }) => characterLengths(type)[0],
   CHARACTER_OCTET_LENGTH: ({ type }) => characterLengths(type)[1],
   NUMERIC_PRECISION: ({ type }) => numericPrecision(type)[0],
@@ -45,7 +45,7 @@ const COLUMNS: ColumnFunctions<DescribedColumn> = {
   DATETIME_PRECISION: ({ type }) => (hasFraction(type) ? Math.max(type.scale, 0) : null),
   CHARACTER_SET_NAME: ({ type }) => (isText(type) ? type.charset.name : null),
   COLLATION_NAME: ({ type }) => (isText(type) ? type.collation.name : null),
-  COLUMN_TYPE: ({ column, type }) => type.geometry?.kind ?? column.declaredType ?? typeText(type),
+  COLUMN_TYPE: ({ type }) => typeText(type),
   COLUMN_KEY: ({ table, column }) => columnKey(table, column),
   EXTRA: ({ column }) => extraText(column),
   PRIVILEGES: ({ privileges }) => privileges.join(',').toLowerCase(),

@@ -37,7 +37,7 @@ const TEXT_BYTES: Partial<Record<FieldType['name'], number>> = {
 
 /** CHARACTER_MAXIMUM_LENGTH and CHARACTER_OCTET_LENGTH. */
 export function characterLengths(type: FieldType): readonly [number | null, number | null] {
-  if (type.geometry !== undefined) return [null, null];
+  if (type.geometry !== undefined || type.vector !== undefined) return [null, null];
   const bytes = TEXT_BYTES[type.name];
   if (bytes !== undefined)
     return [type.class === 'string' ? Math.floor(bytes / unitBytes(type.charset)) : bytes, bytes];

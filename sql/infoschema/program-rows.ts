@@ -1,6 +1,13 @@
 /** The information_schema tables about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
-import { type DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
+import {
+  type DateTime,
+  declaredName,
+  type FieldType,
+  findTimeZone,
+  identityOf,
+  type TimeZone,
+} from '../../engine/index.ts';
 import { returnsText } from '../execution/ddl/program-text.ts';
 import { declaredType } from '../planning/binder/bind-stored-call.ts';
 import { parsedProgram } from '../planning/binder/parsed-program.ts';
@@ -67,7 +74,7 @@ function typeColumns(type: FieldType | undefined): VirtualRow {
   const [characters, octets] = characterLengths(type);
   const [precision, scale] = numericPrecision(type);
   return {
-    DATA_TYPE: type.name,
+    DATA_TYPE: declaredName(type),
     CHARACTER_MAXIMUM_LENGTH: characters,
     CHARACTER_OCTET_LENGTH: octets,
     NUMERIC_PRECISION: precision,

@@ -1,6 +1,6 @@
 /** The result metadata of a statement: the columns of its result set, or the counts of its OK packet. */
 
-import type { FieldType } from '../../engine/index.ts';
+import type { FieldType, TypedValue } from '../../engine/index.ts';
 
 /** One result column as the protocol describes it (Protocol::ColumnDefinition41). */
 export interface ResultColumn {
@@ -23,4 +23,10 @@ export interface OkResult {
   readonly warnings: number;
   /** e.g. 'Rows matched: 1  Changed: 1  Warnings: 0'. */
   readonly info: string;
+}
+
+/** Describes vectors as the BLOBs that hold them, if `format`, the value of shoal_vector_format, asks for that. */
+export function inVectorFormat(columns: readonly ResultColumn[], format: TypedValue): readonly ResultColumn[] {
+  if (format.value !== 'BINARY') return columns;
+  return columns.map((column) => ({ ...column, type: { ...column.type, vector: undefined } }));
 }

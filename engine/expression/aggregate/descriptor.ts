@@ -8,6 +8,7 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { fieldTypes, TEXT_BYTES } from '../../types/field-types.ts';
 import { castTo, castToText } from '../cast/implicit-cast.ts';
+import { isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { quotientType, roundedToDeclaredScale, withComputedScale } from '../computed-scale.ts';
 import type { ResolveOptions } from '../definition.ts';
@@ -27,7 +28,7 @@ import {
   withNullable,
 } from '../result-types.ts';
 import { geometryType } from '../spatial/arguments.ts';
-import { refuseGeometries } from '../spatial/refuse-geometries.ts';
+import { needsNumbers, refuseGeometries } from '../spatial/refuse-geometries.ts';
 
 export interface AggregateOrder {
   readonly expression: Expression;
@@ -115,6 +116,7 @@ export function resolveAggregate(
   if (counts === undefined) throw sqlErrors.spDoesNotExist('FUNCTION', name);
   if (args.length < counts[0] || args.length > counts[1]) throw sqlErrors.wrongParamcountToNativeFct(name);
   refuseGeometries(canonical, args);
+  if (args.some(isVector) && needsNumbers(canonical)) throw sqlErrors.wrongArguments(canonical);
   const minMax = canonical === 'min' || canonical === 'max' || canonical === 'any_value';
   const distinct = (options.distinct === true || name === 'approx_count_distinct') && !minMax;
   const rounded = distinct ? args.map(roundedToDeclaredScale) : args;
@@ -166,9 +168,10 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
     case 'var_samp':
       return { args: [castTo(arg!, 'real', binaryCollation)], type: doubleType() };
     case 'group_concat': {
-      const { collation } = aggregateCollations(args, 'group_concat', resolve, false);
+      const shown = args.map((each) => (isVector(each) ? castTo(each, 'text', resolve.collationConnection) : each));
+      const { collation } = aggregateCollations(shown, 'group_concat', resolve, false);
       return {
-        args: args.map((each) => castTo(each, 'text', collation)),
+        args: shown.map((each) => castTo(each, 'text', collation)),
         type: concatType(resolve.groupConcatMaxLength ?? DEFAULT_GROUP_CONCAT_LENGTH, collation),
       };
     }

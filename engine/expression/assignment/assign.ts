@@ -4,12 +4,14 @@
  * nearest valid value is stored.
  */
 
+import { FLOAT_BYTES, vectorText } from '../../embedding/vector-value.ts';
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { declaredType, type FieldType } from '../../types/field-type.ts';
+import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { assignGeometry } from './assign-geometry.ts';
@@ -18,6 +20,7 @@ import { assignDecimal, assignInt, assignReal } from './assign-number.ts';
 import { assignBit, assignEnum, assignSet, assignYear } from './assign-special.ts';
 import { assignDateTime, assignTime } from './assign-temporal.ts';
 import { acceptingBytes, assignBytes, assignText } from './assign-text.ts';
+import { assignVector } from './assign-vector.ts';
 import { type Assignment, type AssignmentTarget, report, type Site } from './site.ts';
 
 export interface AssignmentOptions {
@@ -39,7 +42,7 @@ export function columnAssigner(
   // A quotient is stored with all its computed digits, also in a string column.
   const ofText = assignment(declaredType(from), column.type, options);
   // A BIT column accepts any bytes, whether or not they are valid text.
-  const takesBytes = column.type.name === 'bit' || from.class !== 'string';
+  const takesBytes = column.type.name === 'bit' || column.type.vector !== undefined || from.class !== 'string';
   const plain = takesBytes ? ofText : acceptingBytes(from, column.type, ofText);
   const assign = column.type.geometry === undefined ? plain : assignGeometry(from);
   return (context, value, row) => {
@@ -60,6 +63,11 @@ export function convertForStore(
 }
 
 function assignment(from: FieldType, to: FieldType, options: AssignmentOptions): Assignment {
+  if (to.vector !== undefined) return assignVector(from, to);
+  if (from.vector !== undefined && to.class !== 'bytes') {
+    const ofText = assignment(fieldTypes.longtext(), to, options);
+    return (value, site) => ofText(vectorText(value as Uint8Array), site);
+  }
   switch (to.class) {
     case 'int':
       if (to.name === 'bit') return assignBit(from);
@@ -131,7 +139,7 @@ export function implicitDefault(type: FieldType): Datum {
     case 'string':
       return '';
     case 'bytes':
-      return new Uint8Array(type.name === 'binary' ? type.length : 0);
+      return new Uint8Array(type.name === 'binary' ? type.length : FLOAT_BYTES * (type.vector?.dimension ?? 0));
     case 'datetime':
       return DateTime.zero;
     case 'json':

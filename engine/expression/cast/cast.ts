@@ -5,12 +5,14 @@
 
 import { inWholeUnits } from '../../charset/charset.ts';
 import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
+import { vectorText } from '../../embedding/vector-value.ts';
 import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_SECOND, roundMicros } from '../../types/date-time.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
+import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
 import { timeToNumber } from '../../types/time-value.ts';
 import { lift1 } from '../compiled-node.ts';
@@ -34,6 +36,7 @@ import {
 } from './number-text.ts';
 import { datetimeConverter, timeConverter, yearConverter } from './temporal-cast.ts';
 import { textFunction } from './text-of.ts';
+import { vectorConverter } from './vector-cast.ts';
 
 export type Converter = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
 
@@ -43,6 +46,14 @@ const identity: Converter = (_context, value) => value;
 export function converter(source: Expression, to: FieldType): Converter {
   const from = source.type;
   if (from.class === 'null') return () => null;
+  if (to.vector !== undefined) {
+    const toVector = vectorConverter(from, to);
+    return (_context, value) => toVector(value);
+  }
+  if (from.vector !== undefined && to.class !== 'bytes') {
+    const ofText = converter({ ...source, type: fieldTypes.longtext() }, to);
+    return (context, value) => ofText(context, vectorText(value as Uint8Array));
+  }
   switch (to.class) {
     case 'int':
       if (to.name === 'year') return yearConverter(from);

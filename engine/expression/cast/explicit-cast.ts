@@ -32,6 +32,7 @@ type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum
 
 /** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
+  if (type.vector !== undefined) return castNode(expression, type);
   if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isDateConditional(expression))
     return mapBranches(expression, type, (answer) => resolveCast(answer, type));
   if ((type.class === 'real' || type.class === 'decimal') && isEnumOrSetConditional(expression))

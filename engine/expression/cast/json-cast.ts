@@ -1,6 +1,7 @@
 /** Casts between JSON and the other type classes. */
 
 import { defined } from '../../../base/index.ts';
+import { vectorText } from '../../embedding/vector-value.ts';
 import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { geoJson } from '../../geometry/geojson.ts';
@@ -60,6 +61,7 @@ export function jsonNodeOf(source: Expression): (value: Value) => JsonNode {
       return (value) => ({ kind: 'time', value: value as number });
     case 'bytes':
       if (from.geometry !== undefined) return geoJsonOf;
+      if (from.vector !== undefined) return (value) => JSON.parse(vectorText(value as Uint8Array)) as number[];
       return (value) => ({ kind: 'opaque', fieldType: opaqueType(from), bytes: value as Uint8Array });
     case 'null':
       return () => null;

@@ -1,5 +1,6 @@
 /** Formats values as strings according to their type, as CONCAT, CAST(… AS CHAR) and the text protocol need them. */
 
+import { vectorText } from '../../embedding/vector-value.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -41,6 +42,7 @@ function plainText(type: FieldType): TextOf {
     case 'set':
       return (value) => setText(value as number | bigint, type.elements);
     case 'bytes': {
+      if (type.vector !== undefined) return (value) => vectorText(value as Uint8Array);
       const { charset } = type;
       return (value) =>
         charset.name === 'binary' ? binaryStringOf(value as Uint8Array) : (charset.decode(value as Uint8Array) ?? '');

@@ -33,6 +33,7 @@ import {
   yearAsDate,
 } from '../cast/operand-cast.ts';
 import { inOneTimeScale } from '../cast/timestamp-comparison.ts';
+import { castToVector, isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, lift2, liftRows } from '../compiled-node.ts';
@@ -250,6 +251,7 @@ function castOperandsTo(
   options: ResolveOptions,
   strict: boolean,
 ): Expression[] {
+  if (args.some(isVector)) return args.map(castToVector);
   const collation =
     meeting === 'text' ? aggregateCollations(args, operation, options, true).collation : binaryCollation;
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;

@@ -192,6 +192,7 @@ export function resolveUserVariable(name: string, type: FieldType, options: Reso
 
 /** Returns the widest type of the same class, as MySQL does, because the variable's next value may be longer. */
 function widest(type: FieldType): FieldType {
+  if (type.vector !== undefined) return { ...type, vector: {} };
   switch (type.class) {
     case 'int':
       return { ...bigintType(type.unsigned), length: 21 };

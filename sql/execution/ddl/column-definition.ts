@@ -21,6 +21,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { type CharsetDefaults, columnType, isStoredAsBytes } from '../../planning/binder/column-type.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
+import { isUncheckedVector } from './compatibility/logged-vectors.ts';
 import { charsetCollation, type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
@@ -68,9 +69,14 @@ export function buildColumn(
   const { statement } = context;
   const note = ({ errno, message }: SqlError): void => statement.warn({ level: 'Note', errno, message });
   const tolerate = statement.evaluation.sqlMode.strict ? undefined : note;
+  const declared: ast.DataType = isUncheckedVector(context, definition.type)
+    ? { ...definition.type, name: 'longblob' }
+    : definition.type;
+  if (declared.name === 'vector' && context.knowsVectors === false)
+    throw sqlErrors.notSupportedYet('VECTOR columns before the upgrade of the cluster is complete');
   const given = columnType(
     name,
-    withCollation(context, definition.type),
+    withCollation(context, declared),
     { ...defaults, byLanguage: context.byLanguage },
     tolerate,
   );
@@ -101,7 +107,7 @@ export function buildColumn(
     onUpdateNow: onUpdate !== undefined,
     comment,
     ...((definition.type.collation ?? definition.type.charset) === undefined ? {} : { namesCollation: true }),
-    ...(isStoredAsBytes(definition.type) ? { declaredType: definition.type.name } : {}),
+    ...(isStoredAsBytes(declared) ? { declaredType: declared.name } : {}),
     invisible: definition.options.findLast((o) => o.kind === 'visible' || o.kind === 'invisible')?.kind === 'invisible',
     state: 'public',
     ...(generated === undefined

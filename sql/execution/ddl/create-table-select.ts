@@ -147,6 +147,7 @@ function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
   const isTimed = ['datetime', 'timestamp', 'time'].includes(type.name);
   const isNumber = type.class === 'int' || type.class === 'decimal' || type.class === 'real';
   if (type.name === 'null') return { ...emptyType, name: 'binary' };
+  if (type.vector !== undefined) return { ...emptyType, name: 'vector', length: type.vector.dimension };
   if (type.geometry !== undefined) {
     const { kind } = type.geometry;
     return { ...emptyType, name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'] };

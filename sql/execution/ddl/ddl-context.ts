@@ -42,6 +42,8 @@ export interface DdlContext {
   readonly knowsShardedIds?: boolean;
   /** Whether a table can be given a TTL. It requires support on every gateway. */
   readonly knowsTtl?: boolean;
+  /** False while some member of the cluster does not support vectors. */
+  readonly knowsVectors?: boolean;
   /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */
   readonly copiesAsMysql?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */

@@ -52,6 +52,7 @@ export async function executeDdl(
     hasSpatialEntries: await features.isActive('spatial-entries'),
     knowsShardedIds: await features.isActive('sharded-ids'),
     knowsTtl: await features.isActive('row-expiry'),
+    knowsVectors: await features.isActive('vectors'),
   };
   const before = targetOf(statement, context, 'before');
   const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);

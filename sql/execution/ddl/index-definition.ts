@@ -164,6 +164,7 @@ export function isLongString({ type }: ColumnInfo): boolean {
 /** Throws 3152 for JSON and 1170 for TEXT and BLOB without a length: such columns cannot be part of a key. */
 export function checkKeyColumn(column: ColumnInfo, hasLength: boolean): void {
   if (column.type.class === 'json') throw sqlErrors.jsonUsedAsKey(column.name);
+  if (column.type.vector !== undefined) throw sqlErrors.wrongKeyColumn(column.name);
   if (!hasLength && isLongString(column)) throw sqlErrors.blobKeyWithoutLength(column.name);
 }
 

@@ -98,5 +98,5 @@ export function checkMayHavePartitions(table: TableInfo): void {
   if (engineOf(table) !== 'InnoDB') throw sqlErrors.noNativePartitioning();
   if (table.foreignKeys.length > 0) throw sqlErrors.foreignKeyOnPartitioned();
   if (table.indexes.some(({ kind }) => kind === 'fulltext')) throw sqlErrors.tableCantHandleFulltext();
-  if (table.columns.some(({ declaredType }) => declaredType !== undefined)) throw sqlErrors.noNativePartitioning();
+  if (table.columns.some(({ type }) => type.geometry !== undefined)) throw sqlErrors.noNativePartitioning();
 }

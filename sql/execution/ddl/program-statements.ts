@@ -13,7 +13,7 @@ import {
   type TriggerInfo,
 } from '../../statement/program-info.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
-import { checkBodyForReplicas, logEvent } from './compatibility/logged-program.ts';
+import { checkBodyForReplicas, logEvent, logRoutineOrTrigger } from './compatibility/logged-program.ts';
 import { changeSchema, type DdlContext, databaseFor, failUnless, qualify, warnOf } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
 import { returnsText } from './program-text.ts';
@@ -90,6 +90,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
   }
   checkBodyForReplicas(context);
   if (event !== undefined) logEvent(context, event, definer);
+  else logRoutineOrTrigger(context);
   const made: Omit<ProgramInfo, 'id'> = {
     ...common,
     definer,

@@ -3,6 +3,7 @@
 import {
   type ColumnInfo,
   type DatabaseInfo,
+  declaredName,
   type FieldType,
   type ForeignKeyInfo,
   findCharset,
@@ -65,23 +66,22 @@ export function ttlText(table: TableInfo): string {
 
 /** Like `showCreateTable`, but includes AUTO_ID_CACHE, the TTL and the placement policies of the table and its partitions. */
 export function showTableWithPolicy(database: string, table: TableInfo, nextId: bigint): string {
-  return createText(database, table, nextId, placementText, idCacheText(table) + ttlText(table));
+  return createText(database, table, nextId, 'shoal');
 }
 
 /** `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is omitted if it is 1. */
 export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
-  return createText(database, table, nextId, () => '');
+  return createText(database, table, nextId, 'mysql');
 }
 
-function createText(
-  database: string,
-  table: TableInfo,
-  nextId: bigint,
-  placement: (policy: string | undefined) => string,
-  extensions = '',
-): string {
+/** 'mysql' is for the binlog, whose statements MySQL 8.0 must be able to run. */
+type Dialect = 'shoal' | 'mysql';
+
+function createText(database: string, table: TableInfo, nextId: bigint, dialect: Dialect): string {
+  const placement = dialect === 'shoal' ? placementText : () => '';
+  const extensions = dialect === 'shoal' ? idCacheText(table) + ttlText(table) : '';
   const lines = [
-    ...table.columns.filter(isShown).map((column) => columnLine(table, column)),
+    ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
     ...table.indexes.filter(({ state }) => state === 'public').map((index) => indexLine(table, index)),
     ...byName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
     ...byName(table.checks).map(
@@ -138,6 +138,8 @@ export function autoRandomText({ shardBits, rangeBits }: NonNullable<ColumnInfo[
 /** A column's type as SHOW CREATE TABLE and information_schema's COLUMN_TYPE write it. */
 export function typeText(type: FieldType): string {
   if (type.geometry !== undefined) return type.geometry.kind;
+  if (type.vector !== undefined)
+    return type.vector.dimension === undefined ? 'vector' : `vector(${type.vector.dimension})`;
   const sign = `${type.unsigned && !type.zerofill ? ' unsigned' : ''}${type.zerofill ? ' unsigned zerofill' : ''}`;
   switch (type.name) {
     case 'tinyint':
@@ -175,9 +177,10 @@ function width(type: FieldType): string {
   return type.zerofill ? `(${type.length})` : '';
 }
 
-export function columnLine(table: TableInfo, column: ColumnInfo): string {
+export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialect = 'mysql'): string {
   const { type } = column;
-  const parts = [quoteIdentifier(column.name), type.geometry?.kind ?? column.declaredType ?? typeText(type)];
+  const isBlob = type.vector !== undefined && dialect === 'mysql';
+  const parts = [quoteIdentifier(column.name), isBlob ? `longblob /*T![vector] ${typeText(type)} */` : typeText(type)];
   if (type.class === 'string' || type.class === 'enum' || type.class === 'set')
     parts.push(...collationParts(table, column));
   if (column.generated !== undefined) {
@@ -227,7 +230,7 @@ export function defaultParts(column: ColumnInfo): string[] {
   if (given.kind === 'expression') return [`DEFAULT ${given.text}`];
   if (given.kind === 'none' && given.dropped === true) return [];
   const isNull = type.nullable && (given.kind === 'none' || given.value === null);
-  if (isNull) return NO_DEFAULT.has(type.name) && column.declaredType === undefined ? [] : ['DEFAULT NULL'];
+  if (isNull) return NO_DEFAULT.has(declaredName(type)) ? [] : ['DEFAULT NULL'];
   if (given.kind === 'none' || given.value === null) return [];
   if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];
   if (type.class === 'bytes') return [`DEFAULT ${bytesText(given.value as Uint8Array)}`];

@@ -8,6 +8,7 @@ import { hasExpressionDefault } from '../dml/assigned-value.ts';
 export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
   if (old.class !== next.class || old.collation !== next.collation) return false;
   if (old.name === 'varchar' && next.name === 'char') return false;
+  if (next.vector !== undefined && !isVectorCompatible(old.vector, next.vector)) return false;
   if (next.geometry !== undefined && !isGeometryCompatible(old.geometry, next.geometry)) return false;
   if (old.name === next.name && old.length === next.length && old.scale === next.scale) {
     return old.unsigned === next.unsigned && old.elements.every((element, i) => next.elements[i] === element);
@@ -31,6 +32,10 @@ export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
 function isGeometryCompatible(old: FieldType['geometry'], next: NonNullable<FieldType['geometry']>): boolean {
   const isKind = next.kind === 'geometry' ? old !== undefined : old?.kind === next.kind;
   return isKind && (next.srid === undefined || old?.srid === next.srid);
+}
+
+function isVectorCompatible(old: FieldType['vector'], { dimension }: NonNullable<FieldType['vector']>): boolean {
+  return old !== undefined && (dimension === undefined || dimension === old.dimension);
 }
 
 function integerWidth(type: FieldType): number {

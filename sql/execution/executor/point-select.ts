@@ -7,7 +7,7 @@
 import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, Datum, Expression, FieldType, RowDecoder } from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
-import { resultColumn } from '../../planning/binder/result-columns.ts';
+import { resultColumns } from '../../planning/binder/result-columns.ts';
 import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { Need } from '../../statement/required-privileges.ts';
@@ -59,7 +59,7 @@ export class PointSelectPlan implements ExecutablePlan {
     this.physical = prepared;
     this.needs = prepared.context.environment.needs;
     this.readTables = [get.table.id];
-    this.columns = prepared.output.map(resultColumn);
+    this.columns = resultColumns(prepared.output, prepared.context.environment);
     this.cacheable = prepared.context.cacheable;
     this.fixedSlots = [...prepared.context.fixedSlots];
     this.#key = compileKey(get);

@@ -3,7 +3,7 @@
 import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import type { Operator } from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
-import { resultColumn } from '../../planning/binder/result-columns.ts';
+import { resultColumns } from '../../planning/binder/result-columns.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import { findsRecords, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 import type { MetadataLocks } from '../../schema/catalog/metadata-locks.ts';
@@ -41,7 +41,7 @@ export class SelectPlan implements ExecutablePlan {
   constructor(prepared: PreparedQuery, analysis?: Pick<ExecutablePlan, 'columns' | 'needs'>) {
     this.physical = prepared;
     this.isAnalyzed = analysis !== undefined;
-    this.columns = analysis?.columns ?? prepared.output.map(resultColumn);
+    this.columns = analysis?.columns ?? resultColumns(prepared.output, prepared.context.environment);
     this.needs = analysis?.needs ?? prepared.context.environment.needs;
     this.cacheable = analysis === undefined && prepared.context.cacheable;
     this.fixedSlots = [...prepared.context.fixedSlots];

@@ -42,7 +42,7 @@ export function valueText({ type, name }: ResultColumn, target: Charset | undefi
   const text = shownText(type);
   const report = (bytes: Uint8Array, row: number): void =>
     warn(sqlErrors.truncatedWrongValueForField('string', shownBytes(bytes), name, row));
-  if (type.class === 'bytes' || isBitString(type)) {
+  if ((type.class === 'bytes' && type.vector === undefined) || isBitString(type)) {
     const bytes = (value: NonNullable<Datum>): Uint8Array =>
       value instanceof Uint8Array ? value : Buffer.from(text(value), 'latin1');
     if (target === undefined) return (value) => binaryString(bytes(value));

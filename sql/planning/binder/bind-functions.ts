@@ -19,12 +19,14 @@ import {
   resolveJsonValue,
   resolveUserVariable,
   sqlErrors,
+  vectorType,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { textForBytes } from '../../statement/literal-collation.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { bindMatch } from './bind-match.ts';
 import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
+import { bindVectorCall } from './bind-vector-call.ts';
 import { checkedCollation, collationForCharset } from './column-type.ts';
 import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
 import { isStoredCall } from './stored-calls.ts';
@@ -184,6 +186,8 @@ function bindCase(binder: ExpressionBinder, node: ast.CaseExpression): Expressio
 }
 
 function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
+  const vectorCall = bindVectorCall(binder, node);
+  if (vectorCall !== undefined) return vectorCall;
   if (isStoredCall(node)) return bindStoredCall(binder, node);
   if (node.name === 'load_file') return bindLoadFile(binder, node);
   if (node.name === 'last_insert_id' && isConstantInsertId(binder)) return binder.call('last insert id', []);
@@ -210,6 +214,7 @@ function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Exp
 }
 
 function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): Expression {
+  if (node.returning?.name === 'vector') throw sqlErrors.notSupportedYet('JSON_VALUE with RETURNING VECTOR');
   const returning = node.returning === undefined ? undefined : castType(binder, node.returning);
   const responseOf = (response: ast.JsonResponse | undefined): JsonResponse => {
     if (response === undefined) return { kind: 'null' };
@@ -279,6 +284,8 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
       return nullable(fieldTypes.year());
     case 'json':
       return nullable(fieldTypes.json());
+    case 'vector':
+      return nullable(vectorType(type.length));
     case 'binary':
       return nullable({ ...fieldTypes.varbinary(type.length ?? 0), length: type.length ?? -1 });
     case 'char': {

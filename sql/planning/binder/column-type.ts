@@ -11,6 +11,7 @@ import {
   sqlErrors,
   storedCollation,
   trimEndSpaces,
+  vectorType,
 } from '../../../engine/index.ts';
 import type { DataType } from '../../../parser/index.ts';
 
@@ -100,8 +101,7 @@ export function columnType(
     case 'blob':
       return type.length === undefined ? fieldTypes.blob() : sizedBlob(type.length);
     case 'vector':
-      // A vector is stored as bytes. It can be written and read, but there are no vector operations.
-      return fieldTypes.longblob();
+      return vectorType(type.length);
     default:
       return { ...fieldTypes.longblob(), geometry: { kind: shapeName(type.name) } };
   }

@@ -34,7 +34,7 @@ function widest(type: FieldType): FieldType | undefined {
     case 'time':
       return fieldTypes.time(6);
     case 'bytes':
-      return fieldTypes.longblob();
+      return type.vector === undefined ? fieldTypes.longblob() : undefined;
     case 'json':
       return type;
     default:

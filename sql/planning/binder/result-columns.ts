@@ -1,8 +1,8 @@
 /** Builds the protocol metadata of result columns: names, origins and key flags. */
 
-import { type ColumnInfo, type FieldType, generatesIds, type TableInfo } from '../../../engine/index.ts';
+import { type ColumnInfo, type FieldType, generatesIds, isVector, type TableInfo } from '../../../engine/index.ts';
 import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
-import type { ResultColumn } from '../../statement/result.ts';
+import { inVectorFormat, type ResultColumn } from '../../statement/result.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 import type { OutputColumn } from './block.ts';
 import type { ColumnOrigin } from './scope.ts';
@@ -84,7 +84,14 @@ function timestampFlags({ default: value, onUpdateNow }: ColumnInfo): number {
   return (startsNow || onUpdateNow ? columnFlag.timestamp : 0) | (onUpdateNow ? columnFlag.onUpdateNow : 0);
 }
 
-export function resultColumn(output: OutputColumn): ResultColumn {
+export function resultColumns(output: readonly OutputColumn[], environment: PlanEnvironment): readonly ResultColumn[] {
+  const columns = output.map(resultColumn);
+  return columns.some(isVector)
+    ? inVectorFormat(columns, environment.variable('session', 'shoal_vector_format'))
+    : columns;
+}
+
+function resultColumn(output: OutputColumn): ResultColumn {
   const { column, name, table, origin, meantAs } = output;
   return {
     database: origin?.database ?? '',

@@ -4,7 +4,15 @@
  */
 
 import type { DataType } from 'apache-arrow';
-import { type DateTime, type Datum, type Decimal, type FieldType, textFunction } from '../../../engine/index.ts';
+import {
+  type DateTime,
+  type Datum,
+  type Decimal,
+  type FieldType,
+  FLOAT_BYTES,
+  textFunction,
+  unpackVector,
+} from '../../../engine/index.ts';
 
 export type Arrow = typeof import('apache-arrow');
 export type ArrowData = ReturnType<Arrow['makeData']>;
@@ -35,6 +43,7 @@ export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
     case 'time':
       return longs(arrow, new arrow.DurationMicrosecond(), (value) => BigInt(value as number));
     case 'bytes':
+      if (type.vector !== undefined) return vectors(arrow);
       return texts(arrow, new arrow.Binary(), (value) => value as Uint8Array);
     case 'null':
       return { type: new arrow.Null(), data: ({ length }) => arrow.makeData({ type: new arrow.Null(), length }) };
@@ -134,6 +143,22 @@ function decimals(arrow: Arrow, { length: digits, scale }: FieldType): ArrowColu
         presence.set(row);
       }
       return arrow.makeData({ type, length: values.length, data: new Uint32Array(data.buffer), ...presence } as never);
+    },
+  };
+}
+
+/** A list of floats has the layout of a binary column, with offsets that count elements instead of bytes. */
+function vectors(arrow: Arrow): ArrowColumn {
+  const element = new arrow.Float32();
+  const type = new arrow.List(new arrow.Field('item', element, true));
+  const packed = texts(arrow, new arrow.Binary(), (value) => value as Uint8Array);
+  return {
+    type,
+    data: (values) => {
+      const { length, nullBitmap, nullCount, valueOffsets: byteOffsets, values: bytes } = packed.data(values);
+      const valueOffsets = (byteOffsets as Int32Array).map((offset) => offset / FLOAT_BYTES);
+      const child = arrow.makeData({ type: element, data: unpackVector(bytes as Uint8Array) });
+      return arrow.makeData({ type, length, nullBitmap, nullCount, valueOffsets, child } as never);
     },
   };
 }

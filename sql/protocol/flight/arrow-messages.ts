@@ -38,7 +38,7 @@ function labelsOf({ type, database, originalTable }: ColumnLabel): Map<string, s
   const labels = new Map<string, string>();
   if (database === undefined || originalTable === undefined) return labels;
   const add = (name: string, value: string | number): unknown => labels.set(`ARROW:FLIGHT:SQL:${name}`, String(value));
-  add('TYPE_NAME', type.name.toUpperCase());
+  add('TYPE_NAME', type.vector === undefined ? type.name.toUpperCase() : 'VECTOR');
   if (database !== '') add('DB_SCHEMA_NAME', database);
   if (originalTable !== '') add('TABLE_NAME', originalTable);
   if (type.class === 'decimal') {

@@ -8,6 +8,7 @@ import {
   Json,
   parseDateTime,
   parseTime,
+  parseVector,
   textFunction,
   tryParseJson,
 } from '../../../engine/index.ts';
@@ -32,7 +33,7 @@ export function datumFromText(text: string | null, type: FieldType): Datum {
     case 'decimal':
       return Decimal.parse(text) ?? null;
     case 'bytes':
-      return Buffer.from(text, 'latin1');
+      return type.vector === undefined ? Buffer.from(text, 'latin1') : parseVector(text);
     case 'datetime':
       return parseDateTime(text, { zeroDate: true, zeroInDate: true, invalidDates: true })?.value ?? null;
     case 'time':

@@ -109,6 +109,8 @@ interface TableJson {
     readonly elements?: Readonly<Record<string, TypeJson>> | undefined;
     /** By column id: the declared types of columns that are stored as bytes. */
     readonly declaredTypes?: Readonly<Record<string, string>> | undefined;
+    /** By column id: the vector types. A VECTOR column of an earlier version has none, and is a LONGBLOB with any bytes. */
+    readonly vectors?: Readonly<Record<string, FieldType['vector']>> | undefined;
     /** By column id: the reference systems of spatial columns. */
     readonly srids?: Readonly<Record<string, number>> | undefined;
     /** The ids of the columns with an explicit collation. */
@@ -228,6 +230,7 @@ export function encodeTable(info: TableInfo): Buffer {
       expressions: idsOf(info.columns, (column) => column.isIndexExpression),
       elements: byId(info.columns, ({ elementType }) => elementType && encodeType(elementType)),
       declaredTypes: byId(info.columns, (column) => column.declaredType),
+      vectors: byId(info.columns, ({ type }) => type.vector),
       srids: byId(info.columns, ({ type }) => type.geometry?.srid),
       collated: idsOf(info.columns, (column) => column.namesCollation),
       ...(info.filledFrom === undefined ? {} : { filledFrom: info.filledFrom }),
@@ -252,13 +255,13 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
     collation: json.collate,
     comment: json.comment,
     columns: json.cols.map((column) => {
-      const { declaredTypes, srids, collated, expressions } = json.shoal;
+      const { declaredTypes, srids, vectors, collated, expressions } = json.shoal;
       const declared = declaredTypes?.[column.id];
       const element = json.shoal.elements?.[column.id];
       const decoded = decodeColumn(column, expressions?.includes(column.id) === true);
       return {
         ...decoded,
-        ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id])),
+        ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id], vectors?.[column.id])),
         ...(element === undefined ? {} : { elementType: decodeType(element) }),
         ...(collated?.includes(column.id) === true ? { namesCollation: true } : {}),
       };
@@ -295,8 +298,9 @@ function declaredAs(
   type: FieldType,
   declaredType: string,
   srid: number | undefined,
+  vector: FieldType['vector'],
 ): Pick<ColumnInfo, 'declaredType' | 'type'> {
-  if (declaredType === 'vector') return { declaredType, type };
+  if (declaredType === 'vector') return { declaredType, type: vector === undefined ? type : { ...type, vector } };
   const kind = declaredType === 'geometrycollection' ? 'geomcollection' : declaredType;
   return { declaredType, type: { ...type, geometry: { kind, srid } } };
 }

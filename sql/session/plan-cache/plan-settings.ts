@@ -45,6 +45,7 @@ const PLAN_VARIABLES = [
   'shoal_copied_rows',
   'shoal_coprocessor',
   'shoal_disabled_optimizer_rules',
+  'shoal_vector_format',
   'shoal_verify_plans',
   'tidb_isolation_read_engines',
 ] as const;

@@ -1,6 +1,6 @@
 /** Decides which operators of a plan the generated loops compute. */
 
-import { compileExpression, type Expression } from '../../../../engine/index.ts';
+import { compileExpression, type Expression, involvesVectors } from '../../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../../planning/plan/physical-plan.ts';
 import { expressionsOf } from '../../plan-properties.ts';
 import { isKnownAggregate } from '../group-step.ts';
@@ -73,7 +73,8 @@ function missingWindowFeature({ partitionBy, orderBy, calls }: PlanOf<'window'>)
 
 /** Returns whether the expression does not require row-by-row evaluation. */
 function isPlain(expression: Expression): boolean {
-  return !compileExpression(expression).sequential;
+  // The loops would take a vector for a binary string, which has another order.
+  return !involvesVectors(expression) && !compileExpression(expression).sequential;
 }
 
 /** Returns whether the plan does some work in loops on the rows of a columnar scan. */

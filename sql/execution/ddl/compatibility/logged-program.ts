@@ -7,6 +7,7 @@ import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import type { EventInfo } from '../../../statement/program-info.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { localText } from '../program-text.ts';
+import { vectorFunctionRefusal } from './logged-vectors.ts';
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {
@@ -33,9 +34,24 @@ export function logEvent({ job, statement }: DdlContext, event: EventInfo, defin
     fix(schedule.starts, localText(event.starts ?? 0, timeZone));
     fix(schedule.ends, localText(event.ends ?? 0, timeZone));
   }
+  editor.commentOutVectorTypes();
   const invoker = node.kind === 'alter-program' ? definer : undefined;
   if (editor.isEdited || invoker !== undefined)
     job.logAs({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
+}
+
+/** Returns the definition of a stored program with the VECTOR types in the form that MySQL 8.0 accepts. */
+export function programForReplicas(text: string, mode: ast.ParserMode): string {
+  if (!/vector/i.test(text)) return text;
+  const editor = new DefinitionEditor(text, mode, { keepsExtensions: true });
+  editor.commentOutVectorTypes();
+  return editor.isEdited ? editor.toString() : text;
+}
+
+export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
+  if (job === undefined) return;
+  const text = programForReplicas(job.query, statement.evaluation.sqlMode);
+  if (text !== job.query) job.logAs({ statements: [text] });
 }
 
 /** Reports a view or stored program whose body a MySQL replica would reject. */
@@ -70,5 +86,5 @@ function queryRefusal(root: ast.Statement): SqlError | undefined {
       return sqlErrors.notSupportedYet('group_concat as window function');
     if (over !== undefined && distinct) return sqlErrors.notSupportedYet('<window function>(DISTINCT ..)');
   }
-  return undefined;
+  return root.kind === 'create-view' ? vectorFunctionRefusal(root) : undefined;
 }

@@ -18,6 +18,7 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
+import { editVectorColumns } from './logged-vectors.ts';
 import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
@@ -160,6 +161,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   const node = editor.statement;
   if (node.kind !== 'create-table') return;
   editOptions(editor, node, table);
+  editVectorColumns(context, editor, node);
   evaluateBounds(context, editor, node);
   const hasRows = node.as !== undefined || context.loadRows !== undefined;
   // SHOW CREATE TABLE escapes with backslashes.
@@ -243,6 +245,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     const logged = { ...node, actions: actions.filter((action, i) => !isUnlogged(action, i)) };
     for (const action of actions.filter(isUnlogged)) editor.omit(action);
     editOptions(editor, logged, after);
+    editVectorColumns(context, editor, logged);
     evaluateBounds(context, editor, logged);
     if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
     following.push(

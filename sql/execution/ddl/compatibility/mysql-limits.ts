@@ -10,10 +10,12 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
+import { parseExpression } from '../../../../parser/index.ts';
 import { plainBytes } from '../../../schema/partition/mysql-format.ts';
 import { promotedKey } from '../../../schema/table/promoted-key.ts';
 import { isLongString } from '../index-definition.ts';
 import { engineOf, rowFormatOf } from '../table-options.ts';
+import { vectorFunctionRefusal } from './logged-vectors.ts';
 
 const MAX_ROW_BYTES = 65_535;
 const MAX_KEYS = 64;
@@ -31,10 +33,22 @@ const KEY_BLOCK_SIZES: ReadonlySet<string> = new Set(['1', '2', '4', '8', '16'])
 
 /** Returns the error with which MySQL refuses to create the table, if it does. */
 export function mysqlRefusal(table: TableInfo): SqlError | undefined {
-  if (table.columns.some(({ declaredType }) => declaredType === 'vector')) return sqlErrors.syntaxOfShoalOnly('VECTOR');
   if (table.indexes.length > MAX_KEYS) return sqlErrors.tooManyKeys(MAX_KEYS);
   const ofEngine = engineOf(table) === 'InnoDB' ? innoDbRefusal : otherEngineRefusal;
-  return virtualKeyRefusal(table) ?? keyLengthRefusal(table) ?? rowSizeRefusal(table) ?? ofEngine(table);
+  return (
+    expressionRefusal(table) ??
+    virtualKeyRefusal(table) ??
+    keyLengthRefusal(table) ??
+    rowSizeRefusal(table) ??
+    ofEngine(table)
+  );
+}
+
+function expressionRefusal({ columns, checks }: TableInfo): SqlError | undefined {
+  const expressions = columns.flatMap(
+    (column) => column.generated ?? (column.default.kind === 'expression' ? column.default : []),
+  );
+  return [...expressions, ...checks].map(({ text }) => vectorFunctionRefusal(parseExpression(text))).find(Boolean);
 }
 
 export function isVirtual(column: ColumnInfo | undefined): boolean {

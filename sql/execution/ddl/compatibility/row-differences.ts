@@ -34,7 +34,7 @@ export function fillsRowsDifferently({ statement }: DdlContext, before: TableInf
   const isQuotient = ({ default: given }: ColumnInfo): boolean =>
     dividesOtherwise && given.kind === 'expression' && given.text.includes('/');
   const isAddedDifferently = (column: ColumnInfo): boolean =>
-    hasUnsafeDefault(column) || isQuotient(column) || (column.type.geometry !== undefined && !column.type.nullable);
+    hasUnsafeDefault(column) || isQuotient(column) || (column.declaredType !== undefined && !column.type.nullable);
   const isChangedDifferently = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean => {
     // A replica computes generated columns itself, whatever row events say.
     if (column.generated !== undefined) return false;
@@ -49,7 +49,7 @@ export function fillsRowsDifferently({ statement }: DdlContext, before: TableInf
 type TypeFamily = 'exact' | 'real' | 'text' | 'bytes' | 'member' | 'date' | 'time' | 'json' | 'other';
 
 function familyOf(type: FieldType): TypeFamily {
-  if (type.name === 'bit' || type.name === 'year' || type.geometry !== undefined) return 'other';
+  if (type.name === 'bit' || type.name === 'year' || (type.geometry ?? type.vector) !== undefined) return 'other';
   switch (type.class) {
     case 'int':
     case 'decimal':

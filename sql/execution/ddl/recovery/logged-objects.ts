@@ -17,6 +17,7 @@ import {
 import { parse, quoteIdentifier } from '../../../../parser/index.ts';
 import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
 import { settingsOf, viewDatabase } from '../../../planning/binder/bind-view.ts';
+import { readingMode } from '../../../planning/binder/parsed-program.ts';
 import { prepareQuery } from '../../../planning/binder/prepare-query.ts';
 import {
   binlogSettingsKey,
@@ -33,6 +34,7 @@ import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
 import { tableInZone } from '../../../schema/table/zoned-default.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { extensionStatements, extensionsOf } from '../compatibility/logged-extensions.ts';
+import { programForReplicas } from '../compatibility/logged-program.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { showCreateProgram } from '../program-text.ts';
 import { columnLine, showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
@@ -155,7 +157,8 @@ function programDefinition(catalog: CatalogSnapshot, program: ProgramInfo): Defi
     character_set_client: program.characterSetClient,
     collation_connection: program.collationConnection,
   };
-  return { text: showCreateProgram(program, table?.name, zone ?? UTC), database, variables };
+  const text = programForReplicas(showCreateProgram(program, table?.name, zone ?? UTC), readingMode(program.sqlMode));
+  return { text, database, variables };
 }
 
 /** Returns the views among `tables`, each after the views that it reads. */

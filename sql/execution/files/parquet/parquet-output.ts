@@ -12,6 +12,8 @@ export type ParquetWriting = typeof import('hyparquet-writer');
 const GROUP_ROWS = 16_384;
 const GROUP_VALUES = 65_536;
 const GROUP_BYTES = 4 * 1024 * 1024;
+/** An element of a list fills a group as much as any other value. */
+const LIST_ELEMENT_WEIGHT = GROUP_BYTES / GROUP_VALUES;
 
 export class ParquetOutput implements FileOutput {
   readonly #columns: readonly ParquetColumn[];
@@ -44,7 +46,7 @@ export class ParquetOutput implements FileOutput {
     this.#groupRows = Math.max(1, Math.min(GROUP_ROWS, Math.floor(GROUP_VALUES / columns.length)));
     const root: SchemaElement = { name: 'root', num_children: columns.length };
     this.#bytes = new writing.ByteWriter();
-    const schema = [root, ...this.#columns.map(({ element }) => element)];
+    const schema = [root, ...this.#columns.flatMap(({ element, descendants = [] }) => [element, ...descendants])];
     this.#writer = new writing.ParquetWriter({ writer: this.#bytes, schema, createdBy });
   }
 
@@ -55,6 +57,7 @@ export class ParquetOutput implements FileOutput {
         const written = value === null ? null : (toParquet(value) ?? null);
         if (written === null && value !== null) this.#invalidDates.add(at);
         if (typeof written === 'string' || written instanceof Uint8Array) this.#size += written.length;
+        else if (Array.isArray(written)) this.#size += written.length * LIST_ELEMENT_WEIGHT;
         this.#values[at]!.push(written);
       }
       if (++this.#rows >= this.#groupRows || this.#size >= GROUP_BYTES) yield* this.#group();

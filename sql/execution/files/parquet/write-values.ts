@@ -13,11 +13,14 @@ import {
   isBitString,
   type TimeZone,
   textFunction,
+  unpackVector,
 } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 
 export interface ParquetColumn {
   readonly element: SchemaElement;
+  /** The elements below a nested column, in depth-first order. */
+  readonly descendants?: readonly SchemaElement[];
   /** Returns undefined for NULL. */
   toParquet(value: NonNullable<Datum>): unknown;
 }
@@ -30,8 +33,20 @@ const INT64_DIGITS = 18;
 type Form = Omit<SchemaElement, 'name' | 'repetition_type'>;
 
 export function parquetColumn({ name, type }: Pick<ResultColumn, 'name' | 'type'>, zone: TimeZone): ParquetColumn {
+  if (type.vector !== undefined) return floatList(name);
   const [form, toParquet] = formOf(type, zone);
   return { element: { name, repetition_type: 'OPTIONAL', ...form }, toParquet };
+}
+
+function floatList(name: string): ParquetColumn {
+  return {
+    element: { name, repetition_type: 'OPTIONAL', converted_type: 'LIST', num_children: 1 },
+    descendants: [
+      { name: 'list', repetition_type: 'REPEATED', num_children: 1 },
+      { name: 'element', repetition_type: 'REQUIRED', type: 'FLOAT' },
+    ],
+    toParquet: (value) => Array.from(unpackVector(value as Uint8Array)),
+  };
 }
 
 function formOf(type: FieldType, zone: TimeZone): readonly [Form, ParquetColumn['toParquet']] {

@@ -4,7 +4,14 @@
  */
 
 import { assertNever } from '../../../../base/index.ts';
-import { type Datum, type FieldType, isBitString, replaceUnmappedCodes, timeText } from '../../../../engine/index.ts';
+import {
+  type Datum,
+  type FieldType,
+  isBitString,
+  replaceUnmappedCodes,
+  timeText,
+  vectorText,
+} from '../../../../engine/index.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
 import { isCharacterString } from './column-definition.ts';
 import { encoderOf, type ResultCharset, type TextEncoder } from './result-charset.ts';
@@ -15,7 +22,7 @@ export type ValueWriter = (out: PacketBuffer, value: NonNullable<Datum>) => void
 
 /** The encoder for one column: the results' character set, or the column's own where results are not converted. */
 export function textEncoderOf(type: FieldType, results: ResultCharset | undefined): TextEncoder {
-  if (type.class === 'json') return results?.encode;
+  if (type.class === 'json' || type.vector !== undefined) return results?.encode;
   if (!isCharacterString(type)) return undefined;
   if (results === undefined || results.name === 'binary') return encoderOf(type.charset);
   if (!type.charset.hasOwnCodes || type.charset.name === results.name) return results.encode;
@@ -68,6 +75,7 @@ export function textWriter(type: FieldType, encoder: TextEncoder): ValueWriter {
     case 'string':
       return stringWriter(encoder);
     case 'bytes':
+      if (type.vector !== undefined) return mappedWriter(encoder, (value) => vectorText(value as Uint8Array));
       return (out, value) => out.lenencBytes(value as Uint8Array);
     case 'datetime':
       return (out, value) => out.lenencAscii(dateTimeText(value, type));

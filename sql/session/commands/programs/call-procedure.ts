@@ -5,6 +5,7 @@ import type { CallStatement, Expression } from '../../../../parser/index.ts';
 import type { CallArgument } from '../../../execution/program/program-host.ts';
 import type { BoundParameter } from '../../../protocol/mysql/session-port.ts';
 import { Capability } from '../../../protocol/mysql/wire/constants.ts';
+import { inVectorFormat } from '../../../statement/result.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
@@ -42,7 +43,10 @@ export async function runCall(
 
 function answerParameters(session: Session, returned: readonly ReturnedParameter[], { writer }: Answer): void {
   const { state } = session;
-  const columns = returned.map(({ name, value }) => resultColumn(name, value.type));
+  const columns = inVectorFormat(
+    returned.map(({ name, value }) => resultColumn(name, value.type)),
+    session.functions.systemVariable('session', 'shoal_vector_format'),
+  );
   state.answersParameters = true;
   try {
     sendRows(session, columns, [returned.map(({ value }) => value.value)], { writer, more: true });

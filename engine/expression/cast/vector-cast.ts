@@ -1,0 +1,55 @@
+/** Conversions to VECTOR. An invalid value is an error in every SQL mode, because no vector is near to it. */
+
+import { dimensionOf, parseVector, vectorOfBytes, vectorType } from '../../embedding/vector-value.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { Datum } from '../../types/datum.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import type { Expression } from '../expression.ts';
+import { castNode } from './implicit-cast.ts';
+
+type ToVector = (value: NonNullable<Datum>) => Uint8Array;
+
+/** Matches a control character other than white space. */
+const BINARY_DATA = /[^\t\n\r -\uffff]/;
+
+function readerOf(from: FieldType): ToVector {
+  if (from.vector !== undefined) return (value) => value as Uint8Array;
+  return (value) => {
+    if (value instanceof Uint8Array && from.geometry === undefined) return vectorOfBytes(value);
+    if (from.class === 'json') return parseVector(String(value));
+    if (typeof value !== 'string') throw sqlErrors.notAVector(from.geometry?.kind ?? from.name);
+    // Some drivers send bytes as a character string.
+    return BINARY_DATA.test(value) ? vectorOfBytes(from.charset.encode(value)) : parseVector(value);
+  };
+}
+
+/** Returns the conversion to the vector type `to`, which throws error 1105. */
+export function vectorConverter(from: FieldType, to: FieldType): ToVector {
+  const read = readerOf(from);
+  const dimension = to.vector?.dimension;
+  let last: { readonly text: string; readonly vector: Uint8Array } | undefined;
+  return (value) => {
+    // A search converts the same parameter for each batch of rows.
+    if (value === last?.text) return last.vector;
+    const vector = read(value);
+    if (dimension !== undefined && dimensionOf(vector) !== dimension)
+      throw sqlErrors.wrongDimension(dimensionOf(vector), dimension);
+    if (typeof value === 'string' && value.length <= MAX_REMEMBERED_LENGTH) last = { text: value, vector };
+    return vector;
+  };
+}
+
+const MAX_REMEMBERED_LENGTH = 65_536;
+
+export function isVector({ type }: { readonly type: FieldType }): boolean {
+  return type.vector !== undefined;
+}
+
+/** Returns whether the expression or one of its parts is a vector. */
+export function involvesVectors(expression: Expression): boolean {
+  return isVector(expression) || (expression.kind === 'call' && expression.args.some(involvesVectors));
+}
+
+export function castToVector(expression: Expression): Expression {
+  return isVector(expression) ? expression : castNode(expression, vectorType());
+}

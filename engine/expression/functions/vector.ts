@@ -1,0 +1,135 @@
+/** The vector functions and operators of TiDB, and their names in MySQL 9 and MariaDB. */
+
+import { type Metric, requireSameDimension, vectorDistance } from '../../embedding/distance.ts';
+import {
+  dimensionOf,
+  MAX_DIMENSION,
+  packVector,
+  unpackVector,
+  vectorText,
+  vectorType,
+} from '../../embedding/vector-value.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { Datum } from '../../types/datum.ts';
+import { castToVector } from '../cast/vector-cast.ts';
+import type { FunctionDefinition, ResultRule } from '../definition.ts';
+import { IMMUTABLE } from '../function-traits.ts';
+import { bigintType, doubleType, stringType, withNullable } from '../result-types.ts';
+import { nullableWithArguments, scalar } from '../scalar.ts';
+import { needsNumbers } from '../spatial/refuse-geometries.ts';
+
+/** An element takes at most 22 characters and a comma. */
+const MAX_TEXT_LENGTH = 23 * MAX_DIMENSION + 1;
+const DISTANCE = withNullable(doubleType(), true);
+const VECTOR = nullableWithArguments(vectorType());
+
+function overVectors(definition: FunctionDefinition): FunctionDefinition {
+  return { ...definition, resolve: (args, options) => definition.resolve(args.map(castToVector), options) };
+}
+
+function unary(name: string, result: ResultRule, body: (vector: Uint8Array) => Datum): FunctionDefinition {
+  return overVectors(
+    scalar({ name, traits: IMMUTABLE, args: ['bytes'], result, evaluate: (_, vector) => body(vector) }),
+  );
+}
+
+function binary(
+  name: string,
+  result: ResultRule,
+  body: (left: Uint8Array, right: Uint8Array) => Datum,
+): FunctionDefinition {
+  return overVectors(
+    scalar({
+      name,
+      traits: IMMUTABLE,
+      args: ['bytes', 'bytes'],
+      result,
+      evaluate: (_, left, right) => body(left, right),
+    }),
+  );
+}
+
+function distanceBy(name: string, metric: Metric): FunctionDefinition {
+  return binary(name, DISTANCE, (left, right) => vectorDistance(metric, left, right));
+}
+
+function elementWise(operator: string, apply: (left: number, right: number) => number): [string, FunctionDefinition] {
+  const definition = binary(`vector ${operator}`, VECTOR, (left, right) => {
+    requireSameDimension(left, right);
+    const others = unpackVector(right);
+    // Adding 0 turns -0 into 0.
+    return packVector(unpackVector(left).map((element, i) => apply(element, others[i]!) + 0));
+  });
+  return [operator, definition];
+}
+
+/** A call by another name resolves to the original, so the optimizer needs to know only one. */
+function withAliases(definition: FunctionDefinition, ...names: readonly string[]): FunctionDefinition[] {
+  return [definition, ...names.map((name) => ({ ...definition, name }))];
+}
+
+const OPERATORS = new Map([
+  elementWise('+', (left, right) => left + right),
+  elementWise('-', (left, right) => left - right),
+  elementWise('*', (left, right) => left * right),
+]);
+const cosine = distanceBy('vec_cosine_distance', 'cosine');
+const euclidean = distanceBy('vec_l2_distance', 'l2');
+const manhattan = distanceBy('vec_l1_distance', 'l1');
+const dot = distanceBy('inner product', 'dot');
+const METRICS = new Map(Object.entries({ cosine, euclidean, manhattan, dot }));
+
+/** Returns whether DISTANCE knows the metric. */
+export function isMetricName(name: string): boolean {
+  return METRICS.has(name.toLowerCase());
+}
+
+const namedDistance: FunctionDefinition = {
+  ...cosine,
+  name: 'vector_distance',
+  minArgs: 3,
+  maxArgs: 3,
+  resolve: ([left, right, metric], options) => {
+    if (metric?.kind !== 'constant') throw sqlErrors.notSupportedYet('a distance metric that is not a constant');
+    const definition = METRICS.get(String(metric.value).toLowerCase());
+    if (definition === undefined) throw sqlErrors.unknownMetric(String(metric.value));
+    return definition.resolve([left!, right!], options);
+  },
+};
+
+export const vectorFunctions: readonly FunctionDefinition[] = [
+  ...OPERATORS.values(),
+  ...withAliases(cosine, 'vec_distance_cosine'),
+  ...withAliases(euclidean, 'vec_distance_euclidean'),
+  ...withAliases(namedDistance, 'distance'),
+  manhattan,
+  dot,
+  binary('vec_negative_inner_product', DISTANCE, (left, right) => 0 - (vectorDistance('dot', left, right) ?? 0)),
+  unary('vec_l2_norm', DISTANCE, (vector) => Math.sqrt(vectorDistance('dot', vector, vector) ?? 0)),
+  ...withAliases(unary('vec_dims', nullableWithArguments(bigintType()), dimensionOf), 'vector_dim'),
+  ...withAliases(
+    unary('vec_from_text', VECTOR, (vector) => vector),
+    'string_to_vector',
+    'to_vector',
+    'vec_fromtext',
+  ),
+  ...withAliases(
+    unary('vec_as_text', ({ collation }) => withNullable(stringType(MAX_TEXT_LENGTH, collation), true), vectorText),
+    'vector_to_string',
+    'from_vector',
+    'vec_totext',
+  ),
+];
+
+const NAMES: ReadonlySet<string> = new Set(vectorFunctions.map(({ name }) => name));
+
+export function isVectorFunction(name: string): boolean {
+  return NAMES.has(name);
+}
+
+/** Returns the function to call instead of `definition` if an argument is a vector. Throws error 1210. */
+export function overloadForVectors(definition: FunctionDefinition): FunctionDefinition {
+  const operator = OPERATORS.get(definition.name);
+  if (operator === undefined && needsNumbers(definition.name)) throw sqlErrors.wrongArguments(definition.name);
+  return operator ?? definition;
+}
