@@ -119,6 +119,7 @@ export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
 export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
 export {
+  allRows,
   type CompiledExpression,
   type CompiledPredicate,
   compileExpression,
@@ -261,6 +262,7 @@ export {
   type IndexInfo,
   identityOf,
   isOrderedIndex,
+  isVectorIndex,
   lacksSpatialEntries,
   type ReferentialAction,
   type SchemaState,

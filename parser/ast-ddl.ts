@@ -105,7 +105,11 @@ export type KeyPart =
   | { readonly kind: 'expression'; readonly expression: Expression; readonly descending: boolean };
 
 export interface IndexOptions {
-  readonly using: 'btree' | 'hash' | 'rtree' | undefined;
+  readonly using: 'btree' | 'hash' | 'rtree' | 'hnsw' | undefined;
+  /** MariaDB's DISTANCE, in lower case. It makes an ordinary index a vector index, which is how the binlog writes one. */
+  readonly distance?: string;
+  /** MariaDB's M, the number of neighbors in a graph. */
+  readonly neighbors?: number;
   readonly comment: string | undefined;
   readonly parser: string | undefined;
   readonly visible: boolean | undefined;
@@ -116,7 +120,7 @@ export interface IndexOptions {
 export type TableConstraint =
   | {
       readonly kind: 'index';
-      readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial';
+      readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
       /** The index's name; for UNIQUE and PRIMARY the constraint symbol when no index name was given. */
       readonly name: Identifier | undefined;
       /** IF NOT EXISTS in ALTER TABLE … ADD INDEX. */
@@ -376,7 +380,7 @@ export type PartitionNames = 'all' | readonly Identifier[];
 
 export interface CreateIndex extends Span {
   readonly kind: 'create-index';
-  readonly type: 'unique' | 'index' | 'fulltext' | 'spatial';
+  readonly type: 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
   readonly ifNotExists: boolean;
   readonly name: Identifier;
   readonly table: TableName;

@@ -59,7 +59,7 @@ export abstract class DdlParser extends AlterTableParser {
       this.clause(this.index - 1, 'extension');
       return this.#createTable(start);
     }
-    if (this.isAny('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL') && !this.#isSpatialReference)
+    if (this.isAny('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') && !this.#isSpatialReference)
       return this.#createIndex(start);
     if (this.is('SEQUENCE')) return this.#sequence(start, 'create');
     if (
@@ -182,7 +182,8 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   #createIndex(start: number): CreateIndex {
-    const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL') ?? 'index';
+    const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') ?? 'index';
+    if (type === 'vector') this.clause(this.index - 1, 'extension');
     this.expect('INDEX');
     const ifNotExists = this.condition('not-exists');
     const name = this.identifier();

@@ -263,6 +263,7 @@ export class DefinitionParser extends DmlParser {
 
   /** True where a key, constraint or check begins rather than a column. */
   protected get isConstraint(): boolean {
+    if (this.is('VECTOR')) return this.peekIs(1, 'INDEX') || this.peekIs(1, 'KEY') || this.peekIs(1, '(');
     return this.isAny('CONSTRAINT', 'PRIMARY', 'UNIQUE', 'INDEX', 'KEY', 'FULLTEXT', 'SPATIAL', 'FOREIGN', 'CHECK');
   }
 
@@ -285,6 +286,10 @@ export class DefinitionParser extends DmlParser {
         this.index++;
         this.acceptOneOf('INDEX', 'KEY');
         return this.#index('unique', symbol);
+      case 'VECTOR':
+        this.clause(this.index++, 'extension');
+        this.acceptOneOf('INDEX', 'KEY');
+        return this.#index('vector', undefined);
       case 'FULLTEXT':
       case 'SPATIAL': {
         const type = this.symbol === 'FULLTEXT' ? 'fulltext' : 'spatial';
@@ -299,7 +304,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   #index(
-    type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial',
+    type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector',
     symbol: Identifier | undefined,
   ): TableConstraint {
     const ifNotExists = this.condition('not-exists');
@@ -313,7 +318,27 @@ export class DefinitionParser extends DmlParser {
 
   /** Parses an optional `USING BTREE`, or its older spelling with TYPE. */
   protected indexUsing(): IndexOptions['using'] {
-    return this.acceptOneOf('USING', 'TYPE') && this.expectKeyword('BTREE', 'HASH', 'RTREE');
+    if (this.acceptOneOf('USING', 'TYPE') === undefined) return undefined;
+    return this.#acceptName('hnsw') ? 'hnsw' : this.expectKeyword('BTREE', 'HASH', 'RTREE');
+  }
+
+  /** Accepts a word that is too common as a name to be a keyword, which would change the digests of statements. */
+  #acceptName(name: string): boolean {
+    const isNext =
+      this.isIdentifier() &&
+      this.text(this.start, this.tokens.ends[this.index]!).replaceAll('`', '').toLowerCase() === name;
+    if (isNext) this.index++;
+    return isNext;
+  }
+
+  #vectorIndexOption(options: Mutable<IndexOptions>): void {
+    if (this.#acceptName('distance')) {
+      this.accept('=');
+      options.distance = this.identifierOrText().toLowerCase();
+    } else if (this.#acceptName('m')) {
+      this.accept('=');
+      options.neighbors = this.type === TOKEN.string ? Number(this.stringText()) : this.integer();
+    } else if (this.#acceptName('add_columnar_replica_on_demand')) this.clause(this.index - 1, 'extension');
   }
 
   protected keyParts(): KeyPart[] {
@@ -358,6 +383,7 @@ export class DefinitionParser extends DmlParser {
     } else if (this.acceptOption('KEY_BLOCK_SIZE')) this.integer();
     else if (this.acceptOption('ENGINE_ATTRIBUTE') || this.acceptOption('SECONDARY_ENGINE_ATTRIBUTE'))
       this.stringText();
+    else this.#vectorIndexOption(options);
     return this.index > from;
   }
 

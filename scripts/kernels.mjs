@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import loadWabt from 'wabt';
 
-const FOLDERS = ['engine/embedding', 'sql/columnar/storage/segments'];
+const FOLDERS = ['engine/embedding', 'sql/columnar/storage/segments', 'sql/columnar/storage/vector-index'];
 
 const wabt = await loadWabt();
 for (const name of FOLDERS) {

@@ -22,5 +22,7 @@ export const vectorErrors = {
       1210,
       'VEC_DISTANCE needs a column with exactly one vector index; use VEC_COSINE_DISTANCE or VEC_L2_DISTANCE',
     ),
+  ignoredNeighbors: () =>
+    generalError(1618, '<M> option ignored; shoal_vector_search_effort sets the recall of a search'),
   invalidVectorIndex: (reason: string) => generalError(8200, `Unsupported vector index: ${reason}`),
 } as const;

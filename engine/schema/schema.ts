@@ -5,6 +5,7 @@
  */
 
 import type { ColumnId, DatabaseId, IndexId, TableId } from '../../base/index.ts';
+import type { IndexMetric } from '../embedding/distance.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -167,7 +168,9 @@ export interface IndexInfo {
   readonly primary: boolean;
   readonly invisible: boolean;
   /** 'array' is a multi-valued index, in which one column has an `elementType`. */
-  readonly kind: 'btree' | 'hash' | 'fulltext' | 'spatial' | 'array';
+  readonly kind: 'btree' | 'hash' | 'fulltext' | 'spatial' | 'array' | 'vector';
+  /** The distance that a vector index serves. Such an index is part of the columnar replica, and has no entries. */
+  readonly metric?: IndexMetric | undefined;
   readonly comment: string;
   readonly state: SchemaState;
   /** Whether the index was created implicitly for a foreign key. It is dropped when another index can serve the key. */
@@ -218,4 +221,8 @@ export function hasEntryPerRow(index: IndexInfo): boolean {
 /** Returns true for a SPATIAL index that awaits its backfill. */
 export function lacksSpatialEntries({ kind, spatialFormat }: IndexInfo): boolean {
   return kind === 'spatial' && spatialFormat === undefined;
+}
+
+export function isVectorIndex(index: IndexInfo): index is IndexInfo & { readonly metric: IndexMetric } {
+  return index.kind === 'vector';
 }

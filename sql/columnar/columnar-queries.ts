@@ -14,10 +14,11 @@ import { readEngines } from '../planning/plan/read-engines.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
-import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
+import type { ExecutablePlan, StatementOutcome, VectorSearchRequest } from '../statement/statement-context.ts';
 import type { ColumnarRouter } from './columnar-router.ts';
 import { repeatsParts, rowsOf } from './engine-choice.ts';
-import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS } from './limits.ts';
+import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS, MIN_VECTOR_SEARCH_ROWS } from './limits.ts';
+import { searchReplicas } from './vector-search/remote-search.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 
@@ -72,6 +73,21 @@ export class ColumnarQueries implements PlanOffload {
       });
       return { kind: 'rows', columns: plan.columns, source: query };
     });
+  }
+
+  async searchVectors(
+    request: VectorSearchRequest,
+    run: StatementRun,
+    session: RunningSession,
+  ): Promise<readonly Batch[] | undefined> {
+    const { table, probe } = request.search;
+    const rows = this.#tableRows(table.id);
+    // A count of 0 may mean that it is not known.
+    if (!probe.isForced && rows > 0 && rows < MIN_VECTOR_SEARCH_ROWS) return undefined;
+    if (!readEngines(run.variable('tidb_isolation_read_engines').value).columns) return undefined;
+    const batches = await searchReplicas(this.#columns.route(), request, run, session);
+    if (batches !== undefined) this.queries++;
+    return batches;
   }
 
   /** Reports a large read to the policy for automatic replicas. */

@@ -21,7 +21,7 @@ import { ColumnsUnavailable } from '../offload/failure.ts';
 import { HelperHost } from '../offload/helper-host.ts';
 import { ReadProxy } from '../offload/read-proxy.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
@@ -140,7 +140,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   };
 
   #needsReplica(table: TableInfo): boolean {
-    return columnarReplicasOf(table) > 0 || this.isAutomatic(table.id);
+    return needsColumnarReplica(table) || this.isAutomatic(table.id);
   }
 
   /**
@@ -232,7 +232,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     // The failure is recorded first, because a change recreates every wanted replica that is not waiting for a retry.
     this.#failures.set(table.id, { count: failures + 1, timer });
     const nowMs = this.#env.clock.monotonicMs();
-    if (columnarReplicasOf(table) > 0) this.#change((automatic) => automatic.evictLeastRead(nowMs));
+    if (needsColumnarReplica(table)) this.#change((automatic) => automatic.evictLeastRead(nowMs));
     else this.#change((automatic) => automatic.end(table.id, reason, nowMs));
   }
 
@@ -260,7 +260,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const nowMs = this.#env.clock.monotonicMs();
     const catalog = this.#catalog.snapshot();
     const known = tables.flatMap((id) => catalog.tableById(id) ?? []);
-    const unasked = known.filter((table) => columnarReplicasOf(table) === 0 && !isTemporaryTable(table));
+    const unasked = known.filter((table) => !needsColumnarReplica(table) && !isTemporaryTable(table));
     if (unasked.length === 0) return;
     this.#change((automatic) => {
       automatic.note({ tables: unasked.map(({ id }) => id), rows }, nowMs);
@@ -375,6 +375,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       loadedRows: replica.loadedRows,
       memoryBytes: replica.size.memoryBytes,
       diskBytes: replica.size.diskBytes,
+      vectorIndexes: replica.vectorIndexes,
     }));
   }
 
@@ -385,7 +386,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   statusOf(table: TableInfo): ColumnarReplicaStatus {
     const replica = this.#replicas.get(table.id);
     const { memoryBytes = 0, diskBytes = 0 } = replica?.size ?? {};
-    const reason = columnarReplicasOf(table) > 0 ? undefined : this.#automatic?.reasonOf(table.id);
+    const reason = needsColumnarReplica(table) ? undefined : this.#automatic?.reasonOf(table.id);
     return {
       isAvailable: replica?.isReady === true,
       progress: replica === undefined ? 0 : this.#progressOf(replica),
@@ -393,6 +394,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       reason,
       memoryBytes,
       diskBytes,
+      vectorIndexes: replica?.vectorIndexes,
     };
   }
 

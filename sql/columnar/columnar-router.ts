@@ -8,7 +8,7 @@ import type { TableInfo } from '../../engine/index.ts';
 import type { QueryHost } from '../offload/hosted-query.ts';
 import type { PartSource } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
-import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
 import type { ColumnarReplicas, WaitLimit } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
@@ -77,12 +77,13 @@ export class ColumnarRouter implements ColumnarStatus {
     );
     const sum = (sizes: readonly number[]): number => sizes.reduce((one, other) => one + other, 0);
     return {
-      isAvailable: isAvailable && columnarReplicasOf(table) > 0,
+      isAvailable: isAvailable && needsColumnarReplica(table),
       progress: sum(progress) / progress.length,
       isAutomatic: false,
       reason: undefined,
       memoryBytes: sum(shards.map((shard) => shard?.memoryBytes ?? 0)),
       diskBytes: sum(shards.map((shard) => shard?.diskBytes ?? 0)),
+      vectorIndexes: shards.flatMap((shard) => shard?.vectorIndexes ?? []),
     };
   }
 }

@@ -5,8 +5,8 @@
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
-import { findsRecords, type PhysicalPlan, physicalChildren } from '../planning/plan/physical-plan.ts';
-import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import { findsRecords, type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
+import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { MIN_COLUMNAR_ROWS } from './limits.ts';
 
@@ -27,6 +27,7 @@ export interface Choice<Plan extends PreparedPlan> {
 export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): Plan {
   const { plan, copies } = choice;
   const plans = plansOf(plan);
+  if (plans.some(usesVectorIndex)) return plan;
   const tables = plans.flatMap(tablesOf).filter((table) => !isTemporaryTable(table));
   if (tables.length === 0 || tables.some(({ id }) => !copies.isReady(id)) || plans.some(isColumnar)) return plan;
   return rowsOf(plan, choice.tableRows) < MIN_COLUMNAR_ROWS ? plan : choice.overColumns();
@@ -61,7 +62,7 @@ export function rowsOf(plan: PreparedPlan, tableRows: (tableId: number) => numbe
 
 /** Returns whether any table of the query is declared to have a columnar replica. */
 export function declaresColumnar(plan: PreparedPlan): boolean {
-  return plansOf(plan).some((each) => tablesOf(each).some((table) => columnarReplicasOf(table) > 0));
+  return plansOf(plan).some((each) => tablesOf(each).some((table) => needsColumnarReplica(table)));
 }
 
 function plansOf({ plan, initial }: PreparedPlan): readonly PhysicalPlan[] {

@@ -9,6 +9,12 @@ export const MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
 /** How long a query waits for its replicas to catch up, if it can fall back to the row store. */
 export const MAX_LAG_WAIT_MS = 1000;
 
+/** The same for a vector search, whose fallback costs far more. TiKV reports its progress only once a second. */
+export const MAX_VECTOR_LAG_WAIT_MS = 3000;
+
+/** A table with fewer rows is scanned in less time than a call to its vector index takes. */
+export const MIN_VECTOR_SEARCH_ROWS = 200;
+
 /** How often a waiting query checks whether it was killed. */
 export const POLL_MS = 50;
 
@@ -35,6 +41,8 @@ export const WORKER_IDLE_EXIT_MS = 5000;
  * compacted and saved.
  */
 export const IDLE_RESOLVE_MS = 10_000;
+/** The same for partitions whose vector index is being built. */
+export const BUILD_POLL_MS = 200;
 
 /** The number of key-value pairs per page of the initial load. */
 export const LOAD_PAIRS = 1024;

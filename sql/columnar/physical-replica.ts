@@ -78,10 +78,12 @@ export class PhysicalReplica {
   isEnded = false;
   /** The replica has been told that it has every commit up to this timestamp. */
   resolvedTs: Ts = NO_TS;
+  vectorIndexes: ReplicaAck['vectorIndexes'];
 
   constructor(id: TableId, group: ReplicaGroup) {
     this.id = id;
-    this.#channel = group.open(({ resumedTs }) => {
+    this.#channel = group.open(({ resumedTs, vectorIndexes }) => {
+      this.vectorIndexes = vectorIndexes;
       this.#resumed?.(resumedTs);
       this.#resumed = undefined;
     });

@@ -71,6 +71,10 @@ export class ReplicaFeeder {
     return this.#group.size;
   }
 
+  get vectorIndexes(): ReplicaAck['vectorIndexes'] {
+    return [...this.#replicas.values()].flatMap(({ vectorIndexes = [] }) => vectorIndexes);
+  }
+
   /** The replica has caught up and is following new commits. Queries wait for new partitions that have few rows. */
   get isReady(): boolean {
     if (this.#isEnded || this.#readySinceMs === undefined) return false;

@@ -3,6 +3,7 @@
  */
 
 import { isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { VectorIndexRows } from '../session/state/columnar-status.ts';
 
 /**
  * The server's commands:
@@ -61,7 +62,7 @@ export function resolveAll(
   return acks.some(isPromise) ? Promise.all(acks.map(async (ack) => ack)).then(combine) : combine(acks as Buffer[]);
 }
 
-const HEADER_BYTES = 28;
+const HEADER_BYTES = 32;
 
 /** The memory and disk usage of a replica. */
 export interface ReplicaSize {
@@ -80,25 +81,31 @@ export interface ReplicaAck {
   readonly resumedTs?: Ts | undefined;
   /** The replica's current size. */
   readonly size?: ReplicaSize | undefined;
+  readonly vectorIndexes?: readonly VectorIndexRows[] | undefined;
   readonly failure: string | undefined;
 }
 
-export function encodeReplicaAck({ bytes, resumedTs = NO_TS, size = NO_SIZE, failure = '' }: ReplicaAck): Buffer {
+export function encodeReplicaAck(ack: ReplicaAck): Buffer {
+  const { bytes, resumedTs = NO_TS, size = NO_SIZE, vectorIndexes = [], failure = '' } = ack;
+  const indexes = vectorIndexes.length === 0 ? '' : JSON.stringify(vectorIndexes);
   const answer = Buffer.allocUnsafe(HEADER_BYTES);
   answer.writeUInt32LE(bytes);
   answer.writeBigUInt64LE(resumedTs, 4);
   answer.writeDoubleLE(size.memoryBytes, 12);
   answer.writeDoubleLE(size.diskBytes, 20);
-  return Buffer.concat([answer, Buffer.from(failure, 'utf8')]);
+  answer.writeUInt32LE(indexes.length, 28);
+  return Buffer.concat([answer, Buffer.from(indexes + failure, 'utf8')]);
 }
 
 export function decodeReplicaAck(body: Buffer): ReplicaAck {
   const ts = body.readBigUInt64LE(4) as Ts;
+  const failureAt = HEADER_BYTES + body.readUInt32LE(28);
   return {
     bytes: body.readUInt32LE(0),
     resumedTs: ts === NO_TS ? undefined : ts,
     size: { memoryBytes: body.readDoubleLE(12), diskBytes: body.readDoubleLE(20) },
-    failure: body.length === HEADER_BYTES ? undefined : body.toString('utf8', HEADER_BYTES),
+    ...(failureAt > HEADER_BYTES && { vectorIndexes: JSON.parse(body.toString('utf8', HEADER_BYTES, failureAt)) }),
+    failure: body.length === failureAt ? undefined : body.toString('utf8', failureAt),
   };
 }
 

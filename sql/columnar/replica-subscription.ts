@@ -6,7 +6,7 @@
 import { type Clock, type KeyRange, MAX_TS, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
 import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
 import { type ChangeFeed, type CommittedChange, type FeedSubscription, isOrderRecord } from '../../tikv-lite/index.ts';
-import { IDLE_RESOLVE_MS } from './limits.ts';
+import { BUILD_POLL_MS, IDLE_RESOLVE_MS } from './limits.ts';
 import type { PhysicalReplica, ReplicaGroup } from './physical-replica.ts';
 import { encodeChanges } from './storage/change-batch.ts';
 
@@ -26,6 +26,7 @@ export class ReplicaSubscription {
   readonly #feed: FeedSubscription;
   /** The replicas that have changes above the resolved timestamp, each with its greatest commit timestamp. */
   readonly #changed = new Map<PhysicalReplica, Ts>();
+  #polledBuildsMs = 0;
   #resolvedAllMs = Number.NEGATIVE_INFINITY;
   /** It has reached a current timestamp once. */
   hasCaughtUp = false;
@@ -69,6 +70,11 @@ export class ReplicaSubscription {
     if (this.replicas.size === 1 || nowMs - this.#resolvedAllMs >= IDLE_RESOLVE_MS) {
       this.#resolvedAllMs = nowMs;
       for (const replica of this.replicas.values()) replica.resolve(ts);
+    } else if (nowMs - this.#polledBuildsMs >= BUILD_POLL_MS) {
+      // Only an acknowledgement reports the progress of an index.
+      this.#polledBuildsMs = nowMs;
+      for (const replica of this.replicas.values())
+        if (replica.vectorIndexes?.some(({ waiting }) => waiting > 0)) replica.resolve(ts);
     }
     for (const [replica, newest] of this.#changed) {
       replica.resolve(ts);

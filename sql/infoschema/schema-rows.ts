@@ -46,6 +46,7 @@ const INDEX_TYPES = {
   array: 'BTREE',
   fulltext: 'FULLTEXT',
   spatial: 'SPATIAL',
+  vector: 'HNSW',
 } as const;
 
 function* statistics(context: VirtualContext): Generator<VirtualRow> {

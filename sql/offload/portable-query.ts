@@ -6,7 +6,7 @@
 import { functionTraits } from '../../engine/index.ts';
 import { callsPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
 import type { CteDefinition } from '../planning/plan/logical-plan.ts';
-import { type PhysicalPlan, physicalChildren } from '../planning/plan/physical-plan.ts';
+import { type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
 import type { PortableQuery } from './task.ts';
 
@@ -25,6 +25,7 @@ export function packedQuery(plan: SelectPlan): Buffer | undefined {
 function packQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): Buffer | undefined {
   const { plan, initial, slotCount } = physical;
   if (callsPrograms(plan) || initial.some((subquery) => callsPrograms(subquery.plan))) return undefined;
+  if ([physical, ...initial].some((each) => usesVectorIndex(each.plan))) return undefined;
   const query: PortableQuery = {
     plan: { plan, initial, slotCount },
     columns,

@@ -3,8 +3,9 @@
  * executes statements: what a statement sees of its session, and what the session needs from a compiled statement.
  */
 
-import type { Key, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
 import type {
+  Batch,
   Collation,
   Datum,
   EvaluationContext,
@@ -14,6 +15,7 @@ import type {
   TypedValue,
 } from '../../engine/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
+import type { NearestSearch } from '../planning/plan/physical-plan.ts';
 import type { ChangeMetadata } from './binlog-metadata.ts';
 import type { InnerStatements } from './inner-statements.ts';
 import type { ProgramInfo } from './program-info.ts';
@@ -41,6 +43,11 @@ export interface StatementTransaction {
    * the committed data at this timestamp can replace the reader.
    */
   readonly committedReadTs?: Ts | undefined;
+  /**
+   * Divides what that reader sees into the committed data at a timestamp and the keys in `ranges` that the transaction has
+   * written. Returns undefined if the reader locks, or if there are more than `maxKeys`.
+   */
+  splitView?(ranges: readonly KeyRange[], maxKeys: number): SplitView | undefined;
   /** Returns the transaction, and begins it if necessary. The session handles statement rollback and autocommit. */
   lockable(): ValueOrPromise<Transaction>;
   /** Like `lockable`, for writes and FOR UPDATE. Throws error 1792 in a read-only transaction. */
@@ -85,6 +92,17 @@ export interface StatementTransaction {
   freshTs?(): ValueOrPromise<Ts>;
 }
 
+export interface SplitView {
+  readonly ts: Ts;
+  readonly writtenKeys: readonly Key[];
+}
+
+export interface VectorSearchRequest {
+  readonly search: NearestSearch['search'];
+  readonly parameters: readonly Datum[];
+  readonly ts: Ts;
+}
+
 export interface IdSettings {
   /** The value of insert_id, or 0 if it is not set. */
   readonly next: number | bigint;
@@ -122,6 +140,8 @@ export interface StatementContext {
   readonly access: StatementAccess;
   currentDatabase(): string | null;
   variable(name: string): TypedValue;
+  /** Searches a vector index in the columnar replicas. The result is undefined if the table has to be scanned instead. */
+  searchVectors?(request: VectorSearchRequest): Promise<readonly Batch[] | undefined> | undefined;
   /** The binlog metadata for the statement's row changes, or undefined if the binlog is disabled. */
   readonly changeNotes: ChangeMetadata | undefined;
   /** Set if a replication channel runs the statement. */

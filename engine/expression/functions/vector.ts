@@ -13,6 +13,8 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToVector } from '../cast/vector-cast.ts';
 import type { FunctionDefinition, ResultRule } from '../definition.ts';
+import { tooLongForPacket } from '../diagnostics.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, doubleType, stringType, withNullable } from '../result-types.ts';
 import { nullableWithArguments, scalar } from '../scalar.ts';
@@ -27,9 +29,13 @@ function overVectors(definition: FunctionDefinition): FunctionDefinition {
   return { ...definition, resolve: (args, options) => definition.resolve(args.map(castToVector), options) };
 }
 
-function unary(name: string, result: ResultRule, body: (vector: Uint8Array) => Datum): FunctionDefinition {
+function unary(
+  name: string,
+  result: ResultRule,
+  body: (vector: Uint8Array, context: EvaluationContext) => Datum,
+): FunctionDefinition {
   return overVectors(
-    scalar({ name, traits: IMMUTABLE, args: ['bytes'], result, evaluate: (_, vector) => body(vector) }),
+    scalar({ name, traits: IMMUTABLE, args: ['bytes'], result, evaluate: (context, vector) => body(vector, context) }),
   );
 }
 
@@ -47,6 +53,11 @@ function binary(
       evaluate: (_, left, right) => body(left, right),
     }),
   );
+}
+
+function limitedText(vector: Uint8Array, context: EvaluationContext): Datum {
+  const text = vectorText(vector);
+  return text.length > context.maxAllowedPacket ? tooLongForPacket(context, 'vec_as_text') : text;
 }
 
 function distanceBy(name: string, metric: Metric): FunctionDefinition {
@@ -97,11 +108,21 @@ const namedDistance: FunctionDefinition = {
   },
 };
 
+/** MariaDB's VEC_DISTANCE. The binder replaces it if an argument is a column with a vector index. */
+const indexedDistance: FunctionDefinition = {
+  ...cosine,
+  name: 'vec_distance',
+  resolve: () => {
+    throw sqlErrors.noVectorIndexForDistance();
+  },
+};
+
 export const vectorFunctions: readonly FunctionDefinition[] = [
   ...OPERATORS.values(),
   ...withAliases(cosine, 'vec_distance_cosine'),
   ...withAliases(euclidean, 'vec_distance_euclidean'),
   ...withAliases(namedDistance, 'distance'),
+  indexedDistance,
   manhattan,
   dot,
   binary('vec_negative_inner_product', DISTANCE, (left, right) => 0 - (vectorDistance('dot', left, right) ?? 0)),
@@ -114,7 +135,7 @@ export const vectorFunctions: readonly FunctionDefinition[] = [
     'vec_fromtext',
   ),
   ...withAliases(
-    unary('vec_as_text', ({ collation }) => withNullable(stringType(MAX_TEXT_LENGTH, collation), true), vectorText),
+    unary('vec_as_text', ({ collation }) => withNullable(stringType(MAX_TEXT_LENGTH, collation), true), limitedText),
     'vector_to_string',
     'from_vector',
     'vec_totext',

@@ -11,7 +11,7 @@ import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
 import { ReadProxy } from '../../offload/read-proxy.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { columnarReplicasOf } from '../../schema/catalog/columnar-replicas.ts';
+import { needsColumnarReplica } from '../../schema/catalog/columnar-replicas.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
 import { NODE_POLL_MS } from '../limits.ts';
 import { type NodeLinks, partSource } from './node-links.ts';
@@ -91,7 +91,7 @@ export class ColumnarNodes {
     if (!this.hasNodes) return false;
     if (this.#statuses.some((status) => status === undefined || status.tables.length > 0)) return true;
     const databases = [...this.#options.catalog.snapshot().databases.values()];
-    return databases.some(({ tables }) => [...tables.values()].some((table) => columnarReplicasOf(table) > 0));
+    return databases.some(({ tables }) => [...tables.values()].some((table) => needsColumnarReplica(table)));
   }
 
   #isCompatible({ build, nodes }: NodeStatus): boolean {

@@ -1,5 +1,7 @@
 /** The status that a columnar node reports, as JSON. Later versions may add fields. */
 
+import type { VectorIndexRows } from '../../session/state/columnar-status.ts';
+
 export interface NodeTable {
   readonly id: number;
   /** The node has loaded its whole shard and has caught up with the stores. */
@@ -8,6 +10,7 @@ export interface NodeTable {
   readonly loadedRows: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
+  readonly vectorIndexes?: readonly VectorIndexRows[] | undefined;
 }
 
 export interface NodeStatus {

@@ -20,6 +20,7 @@ import {
   type TableInfo,
   UTC,
 } from '../../../engine/index.ts';
+import type { VectorIndexRows } from '../../session/state/columnar-status.ts';
 import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
@@ -33,6 +34,7 @@ import { CacheSlot } from './segments/part-cache.ts';
 import { type EncodedSegment, encodeContents, Segment } from './segments/segment.ts';
 import { TableDictionaries } from './table-dictionaries.ts';
 import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
+import { TableIndexes } from './vector-index/table-indexes.ts';
 
 /** The replica cannot apply further changes and has to be rebuilt. */
 export class ReplicaOutdated extends Error {
@@ -60,6 +62,7 @@ type Sealed = SealedBlock & Identity;
 export class ColumnTable {
   /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
+  readonly vectorIndexes: TableIndexes;
   readonly #storage: TableStorage;
   #resolvedTs: Ts;
   /** Reads at earlier times may miss rows. */
@@ -88,6 +91,7 @@ export class ColumnTable {
     this.#resolvedTs = baseTs;
     this.#dictionaries = new TableDictionaries(storage);
     this.#pending = new PendingChanges(storage);
+    this.vectorIndexes = new TableIndexes(storage);
     this.define(table);
   }
 
@@ -107,7 +111,12 @@ export class ColumnTable {
   /** Returns the state as of `resolvedTs`. The storage has been given all of its files. */
   save(): SavedTable {
     const blocks = this.#sealed.map(
-      ({ segment: { footer, file }, removals }): SavedBlock => ({ footer, file, removed: removals.snapshot }),
+      ({ segment, removals }): SavedBlock => ({
+        footer: segment.footer,
+        file: segment.file,
+        removed: removals.snapshot,
+        vectorIndexes: this.vectorIndexes.of(segment).map(({ stored }) => stored),
+      }),
     );
     const open = this.#open?.block;
     if (open !== undefined) {
@@ -123,10 +132,22 @@ export class ColumnTable {
     let [footers, history] = [0, 0];
     for (const { segment, removals } of this.#sealed) {
       footers += segment.residentBytes + removals.bytes - removals.listBytes;
+      for (const index of this.vectorIndexes.of(segment)) footers += index.residentBytes;
       history += removals.listBytes;
     }
     const buffers = (this.#open?.block.bytes ?? 0) + this.#pending.bytes;
     return { buffers, history, dictionaries: this.#dictionaries.bytes, footers };
+  }
+
+  get vectorIndexRows(): readonly VectorIndexRows[] {
+    return this.vectorIndexes.coverage().map(({ id, covers }) => {
+      const rows = { indexed: 0, waiting: 0 };
+      for (const { segment, removals } of this.#sealed)
+        rows[covers(segment) ? 'indexed' : 'waiting'] += segment.length - removals.count;
+      const open = this.rows - rows.indexed - rows.waiting;
+      if (this.vectorIndexes.isWorthSealing(open)) return { id, ...rows, waiting: rows.waiting + open, recent: 0 };
+      return { id, ...rows, recent: open };
+    });
   }
 
   get resolvedTs(): Ts {
@@ -146,12 +167,14 @@ export class ColumnTable {
     if (!isSame) this.#seal();
     this.#table = table;
     this.#columns = table.columns;
+    this.vectorIndexes.define(table);
     const offsets = table.columns.map(({ offset }) => offset);
     this.#decode = packedAppender(table, undefined, offsets);
   }
 
   /** Frees the cached data of a replica that is dropped. Running queries can still read their views. */
   close(): void {
+    this.vectorIndexes.close();
     for (const block of this.#sealed) this.#evict(block);
     if (this.#open !== undefined) this.#storage.cache.drop(this.#open.visible);
   }
@@ -220,8 +243,10 @@ export class ColumnTable {
     return { id: ++this.#lastBlockId, visible: new CacheSlot() };
   }
 
-  #sealedBlock(encoded: EncodedSegment, removals: Removals): Sealed {
-    return { ...this.#identity(), segment: new Segment(encoded, this.#storage, this.#dictionaries.of), removals };
+  #sealedBlock(encoded: Omit<SavedBlock, 'removed'>, removals: Removals): Sealed {
+    const segment = new Segment(encoded, this.#storage, this.#dictionaries.of);
+    this.vectorIndexes.add(segment, encoded.vectorIndexes);
+    return { ...this.#identity(), segment, removals };
   }
 
   #sealIfFull(): void {
@@ -287,6 +312,7 @@ export class ColumnTable {
       this.#apply(changes);
       this.#assertRowCount();
     }
+    if (this.vectorIndexes.isWorthSealing(this.#open?.block.length ?? 0)) this.#seal();
     this.#resolvedTs = ts;
   }
 
@@ -355,7 +381,12 @@ export class ColumnTable {
   view(ts: Ts): ReplicaView | undefined {
     const time = this.#timeOf(ts);
     if (time < this.#oldest || ts > this.#resolvedTs) return undefined;
-    const states = this.#sealed.map((block) => stateOf(block, block.segment, block.removals));
+    const states = this.#sealed.map(
+      (block): BlockState => ({
+        ...stateOf(block, block.segment, block.removals),
+        vectorIndexes: this.vectorIndexes.of(block.segment),
+      }),
+    );
     const open = this.#open;
     if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
     const { columns, nextColumnId } = this.#table;
@@ -400,6 +431,7 @@ export class ColumnTable {
     this.#assertRowCount();
     for (const block of blocks) {
       this.#evict(block);
+      this.vectorIndexes.remove(block.segment);
       this.#storage.retire(block.segment.file);
     }
     return true;

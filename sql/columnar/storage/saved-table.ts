@@ -6,6 +6,7 @@ import type { RemovedRows } from './removals.ts';
 import type { EncodedSegment } from './segments/segment.ts';
 import type { Extent, SegmentAccess, SegmentFile } from './segments/segment-file.ts';
 import type { ViewedReplica } from './table-view.ts';
+import type { StoredVectorIndex } from './vector-index/index-format.ts';
 
 export interface TableStorage extends SegmentAccess, ViewedReplica {
   /** The rows of a full block, at most BLOCK_ROWS. */
@@ -22,6 +23,7 @@ export interface TableStorage extends SegmentAccess, ViewedReplica {
 
 export interface SavedBlock extends EncodedSegment {
   readonly removed: RemovedRows;
+  readonly vectorIndexes?: readonly StoredVectorIndex[] | undefined;
 }
 
 export interface SavedDictionary {

@@ -8,6 +8,7 @@ import { type RemovedRows, visibleRows } from './removals.ts';
 import type { KeyList } from './row-keys.ts';
 import type { CacheSlot, PartCache } from './segments/part-cache.ts';
 import type { ValueCodec } from './segments/part-codec.ts';
+import type { SegmentIndex } from './vector-index/segment-index.ts';
 
 /** The table as of one timestamp. */
 export interface TableView {
@@ -87,6 +88,8 @@ export interface BlockState {
   readonly contents: BlockContents;
   readonly removed: RemovedRows;
   readonly visible: CacheSlot<VisibleRows>;
+  /** Present for a segment, in the thread that owns the replica. */
+  readonly vectorIndexes?: readonly SegmentIndex[];
 }
 
 /** The replica that a view belongs to. */

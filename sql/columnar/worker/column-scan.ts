@@ -46,7 +46,7 @@ export function compileColumnScan(plan: PhysicalScan, viewOf: ViewOf, batchRows:
 }
 
 /** An undefined `column` stands for the hidden row id. */
-function readerOf(column: ColumnInfo | undefined): ReadValues {
+export function readerOf(column: ColumnInfo | undefined): ReadValues {
   if (column === undefined) return (block, rows) => Array.from(rows, (row) => block.handles(row));
   const missing = column.originDefault ?? null;
   const read: ReadValues = (block, rows) => {

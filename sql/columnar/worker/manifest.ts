@@ -24,7 +24,9 @@ interface Manifest extends Omit<SavedTable, 'table'> {
 }
 
 export function filesIn({ blocks, dictionaries }: SavedTable): readonly SegmentFile[] {
-  return [...blocks, ...dictionaries].map(({ file }) => file);
+  return [...blocks, ...dictionaries, ...blocks.flatMap(({ vectorIndexes = [] }) => vectorIndexes)].map(
+    ({ file }) => file,
+  );
 }
 
 /** Paths are stored relative to the manifest, so that a data directory can be moved. */
@@ -33,7 +35,8 @@ function withPaths(saved: SavedTable, pathOf: (path: string) => string): SavedTa
     ...item,
     file: { size: item.file.size, bytes: undefined, path: pathOf(item.file.path!) },
   });
-  return { ...saved, blocks: saved.blocks.map(moved), dictionaries: saved.dictionaries.map(moved) };
+  const blocks = saved.blocks.map((block) => ({ ...moved(block), vectorIndexes: block.vectorIndexes?.map(moved) }));
+  return { ...saved, blocks, dictionaries: saved.dictionaries.map(moved) };
 }
 
 /** All files of `saved` must have been written. */

@@ -11,6 +11,7 @@ import { decodeChanges } from '../storage/change-batch.ts';
 import { BLOCK_ROWS } from '../storage/limits.ts';
 import type { SavedTable } from '../storage/saved-table.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
+import { IndexBuilder } from './index-builder.ts';
 import { filesIn } from './manifest.ts';
 import { QueryHolds } from './query-holds.ts';
 import { Replica, type ReplicaContext } from './replica.ts';
@@ -36,7 +37,7 @@ export interface StorageSizes {
 }
 
 export interface ReplicaSetOptions extends StorageSizes {
-  readonly env: Pick<Env, 'clock' | 'disk'>;
+  readonly env: Pick<Env, 'clock' | 'disk' | 'timers'>;
   /** The memory quota of all replicas together. */
   readonly limitBytes: number;
   /** The directory for the replicas' files. Without one, their segments are kept in memory. */
@@ -69,11 +70,13 @@ export class ReplicaSet {
   readonly #resuming = new Map<number, Promise<Buffer>>();
   readonly #options: ReplicaSetOptions;
   readonly #context: ReplicaContext;
+  readonly #indexBuilder: IndexBuilder;
 
   constructor(options: ReplicaSetOptions) {
     const { env, limitBytes, cacheBytes, blockRows = BLOCK_ROWS, saveMs = SAVE_MS } = options;
     this.#options = options;
     this.memory = new ReplicaMemory(limitBytes, cacheBytes);
+    this.#indexBuilder = new IndexBuilder(env, this.memory);
     this.#context = { clock: env.clock, disk: env.disk, memory: this.memory, holds: this.holds, blockRows, saveMs };
   }
 
@@ -90,8 +93,9 @@ export class ReplicaSet {
     this.#replicas.get(number)?.replica.damaged(reason);
   }
 
-  /** Resolves when the writes and deletions that have been started so far have ended. */
+  /** Resolves when the index builds, writes and deletions that have been started so far have ended. */
   async idle(): Promise<void> {
+    await this.#indexBuilder.running;
     await Promise.all([...this.#tableSlots.values()].map(async ({ files }) => files?.idle()));
   }
 
@@ -129,7 +133,13 @@ export class ReplicaSet {
       memoryBytes: this.memory.residentBytesOf(replica),
       diskBytes: replica.files === undefined ? 0 : replica.fileBytes,
     };
-    return encodeReplicaAck({ bytes, resumedTs, size, failure: undefined });
+    return encodeReplicaAck({
+      bytes,
+      resumedTs,
+      size,
+      vectorIndexes: replica?.table.vectorIndexRows,
+      failure: undefined,
+    });
   }
 
   /** Returns the home of a table for a new replica. An earlier replica is closed, and its files are discarded. */
@@ -213,6 +223,7 @@ export class ReplicaSet {
       replica.saveIfDue();
     }
     this.memory.balance(replica);
+    this.#indexBuilder.check(replica);
   }
 
   #drop(number: number, keepsFiles: boolean): void {

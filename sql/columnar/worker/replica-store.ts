@@ -18,6 +18,7 @@ import { typesOf } from '../plan-properties.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import { ParallelQuery } from '../threads/parallel-query.ts';
 import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
+import { compileProbe } from '../vector-search/probe-operator.ts';
 import { columnarCompiler, type LoopSizes } from './plan-compiler.ts';
 import { ReplicaSet, type ReplicaSetOptions, type StorageSizes } from './replica-set.ts';
 import { scannedTables } from './scanned-tables.ts';
@@ -91,9 +92,13 @@ export class ReplicaStore implements HostedReplicas {
     const viewOf = scannedTables(viewAt, ts);
     const isEager = threading?.isEager === true;
     const parallelism = pool && new ParallelQuery({ pool, statement, sizes, isEager, viewAt, viewOf });
-    return columnarCompiler({
+    const compiler = columnarCompiler({
       ...{ ...sizes, viewOf, parallelism },
       exchange: (plan) => parallelism?.compileGathered(plan) ?? (nodes && compileExchange(plan, nodes, shard?.index)),
     });
+    return (plan, compileOperators) =>
+      plan.kind === 'scan' && plan.probe !== undefined
+        ? compileProbe(plan, plan.probe, viewAt)
+        : compiler(plan, compileOperators);
   }
 }

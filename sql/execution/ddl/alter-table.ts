@@ -66,6 +66,7 @@ import {
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
 import { checkExpiryPrivilege, withAlteredTtl } from './ttl-options.ts';
+import { checkVectorIndexes } from './vector-index.ts';
 
 export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
@@ -136,6 +137,7 @@ async function checkAltered(
   checkColumns(after.columns);
   checkAutoIncrement(after);
   checkPromotedKey(after);
+  checkVectorIndexes(after);
   if (node.actions.some(({ kind }) => kind !== 'rename-table')) checkRequiredKey(context, after);
   checkColumnExpressions(context, after, before);
   checkOwnIndexes(before, after);

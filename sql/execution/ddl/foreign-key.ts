@@ -88,7 +88,8 @@ export function matchesImplicitPart(isPrefix: boolean, { descending }: { readonl
 }
 
 function replaces(other: IndexRequest, implied: IndexRequest, isLater: boolean): boolean {
-  if (other === implied || other.type === 'fulltext' || other.type === 'spatial') return false;
+  if (other === implied || other.type === 'fulltext' || other.type === 'spatial' || other.type === 'vector')
+    return false;
   if (
     other.parts.some(
       (part) => part.kind === 'expression' && part.expression.kind === 'cast' && part.expression.type.array,

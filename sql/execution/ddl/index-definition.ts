@@ -15,13 +15,14 @@ import type * as ddl from '../../../parser/index.ts';
 import type { Expression } from '../../../parser/index.ts';
 import { type DdlContext, warnOf } from './ddl-context.ts';
 import { FUNCTIONAL_INDEX } from './functional-index.ts';
+import { buildVectorIndex, isVectorRequest } from './vector-index.ts';
 
 const MAX_KEY_BYTES = 3072;
 const MAX_KEY_PARTS = 16;
 const MAX_NAME = 64;
 
 export interface IndexRequest {
-  readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial';
+  readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
   readonly name: string | undefined;
   readonly parts: readonly ddl.KeyPart[];
   readonly options: ddl.IndexOptions | undefined;
@@ -41,8 +42,11 @@ export function buildIndex(
   table: IndexedTable,
   existing: readonly IndexInfo[],
   id: number,
-  { indexesStopwords = false, hasSpatialEntries = false }: DdlContext,
+  context: DdlContext,
 ): IndexInfo {
+  if (isVectorRequest(request))
+    return buildVectorIndex(context, request, table.columns(), { id, name: indexName(request, existing) });
+  const { indexesStopwords = false, hasSpatialEntries = false } = context;
   const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
   if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
   const isText = request.type === 'fulltext' || request.type === 'spatial';
@@ -207,7 +211,8 @@ function indexName(request: IndexRequest, existing: readonly IndexInfo[]): strin
     return request.name;
   }
   const [first] = request.parts;
-  const base = first?.kind === 'column' ? partName(first) : FUNCTIONAL_INDEX;
+  const base =
+    first?.kind === 'column' ? partName(first) : isVectorRequest(request) ? 'vector_index' : FUNCTIONAL_INDEX;
   if (!taken(base) && base.toLowerCase() !== 'primary') return base;
   for (let number = 2; ; number++) if (!taken(`${base}_${number}`)) return `${base}_${number}`;
 }
@@ -222,7 +227,7 @@ export function warnOfDuplicateIndexes(
   const seen = new Set<string>();
   for (const index of indexes.toSorted((left, right) => left.id - right.id)) {
     if (index.primary || index.columns.some((part) => columns[part.columnOffset]?.isIndexExpression === true)) continue;
-    const form = JSON.stringify([index.kind, index.unique, index.columns]);
+    const form = JSON.stringify([index.kind, index.metric, index.unique, index.columns]);
     if (seen.has(form) && !old.some(({ id }) => id === index.id)) {
       warnOf(statement, sqlErrors.dupIndex(index.name, database, name));
     }

@@ -5,6 +5,7 @@ import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
 import {
   hasEntryPerRow,
   type IndexInfo,
+  isVectorIndex,
   lacksSpatialEntries,
   type SchemaState,
   type TableInfo,
@@ -27,8 +28,9 @@ export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean
   return added.length + dropped.length > 0;
 }
 
+/** Returns the indexes to backfill. A vector index is not among them, because the columnar replica builds it. */
 export function addedIndexes(before: TableInfo, after: TableInfo): readonly IndexInfo[] {
-  return after.indexes.filter(({ id }) => before.indexes.every((old) => old.id !== id));
+  return after.indexes.filter((index) => !isVectorIndex(index) && before.indexes.every(({ id }) => id !== index.id));
 }
 
 export interface IndexChange {

@@ -7,7 +7,9 @@ import {
   type FieldType,
   type ForeignKeyInfo,
   findCharset,
+  INDEX_FUNCTIONS,
   type IndexInfo,
+  isVectorIndex,
   type TableInfo,
   textFunction,
   type ViewInfo,
@@ -21,6 +23,7 @@ import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { byName } from './constraint-names.ts';
 import { partitionText } from './show-partitions.ts';
 import { engineOf, shownOptions } from './table-options.ts';
+import { DISTANCE_NAMES } from './vector-index.ts';
 
 export function showCreateDatabase(
   info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation'>,
@@ -82,7 +85,7 @@ function createText(database: string, table: TableInfo, nextId: bigint, dialect:
   const extensions = dialect === 'shoal' ? idCacheText(table) + ttlText(table) : '';
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
-    ...table.indexes.filter(({ state }) => state === 'public').map((index) => indexLine(table, index)),
+    ...table.indexes.filter(({ state }) => state === 'public').map((index) => indexLine(table, index, dialect)),
     ...byName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
     ...byName(table.checks).map(
       (check) =>
@@ -247,7 +250,7 @@ function bytesText(value: Uint8Array): string {
 
 /* ------------------------------------------------------------------ keys */
 
-function indexLine(table: TableInfo, index: IndexInfo): string {
+export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect = 'mysql'): string {
   const columns = index.columns.map((part) => {
     const column = table.columns[part.columnOffset];
     const isExpression = column?.isIndexExpression === true;
@@ -259,6 +262,13 @@ function indexLine(table: TableInfo, index: IndexInfo): string {
   const comment = index.comment === '' ? '' : ` COMMENT ${quoteShownString(index.comment)}`;
   const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;
   const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}`;
+  if (isVectorIndex(index)) {
+    const name = quoteIdentifier(index.name);
+    if (dialect === 'shoal')
+      return `VECTOR INDEX ${name} ((${INDEX_FUNCTIONS[index.metric].toUpperCase()}${list}))${options}`;
+    // MySQL gets the smallest index that it can create, so that it can also run the statements that name the index later.
+    return `KEY ${name} (${columns[0]}(1)) /*T![vector] DISTANCE=${DISTANCE_NAMES[index.metric]} */${options}`;
+  }
   if (index.primary) return `PRIMARY KEY ${list}${options}`;
   const kind = index.unique
     ? 'UNIQUE KEY'

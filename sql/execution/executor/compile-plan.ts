@@ -54,6 +54,7 @@ import { compileIndexJoin } from './index-join-operator.ts';
 import type { OperatorProfiler } from './instrumented-operator.ts';
 import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
 import { MaxOneRow } from './max-one-row.ts';
+import { compileNearest } from './nearest-operator.ts';
 import { hashJoin } from './outer-first-join.ts';
 import { compilePointGet } from './point-get-operator.ts';
 import { compileReader } from './reader-operator.ts';
@@ -115,6 +116,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'point-get':
       return withTableSnapshot(plan.table, compilePointGet(plan));
     case 'scan':
+      if (plan.candidates !== undefined) return compileCandidates(plan, plan.candidates.exact);
       return withTableSnapshot(plan.table, compileScan(plan, goal));
     case 'reader':
       return withTableSnapshot(plan.scan.table, compileReader(plan));
@@ -196,6 +198,14 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       const items = sortItems(plan.items);
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
+      if (plan.nearest !== undefined) {
+        return compileNearest(plan, plan.nearest, {
+          input: yieldingIfExpensive(plan, compilePlan(plan.child)),
+          neededRows: (context) => range(context).count + range(context).offset,
+          topN: (input, context) =>
+            new TopN(input, items, range(context), context.evaluation, foundRowsReporter(context, found)),
+        });
+      }
       const column = items[0]?.expression.plainColumn;
       if (column !== undefined && found !== 'all' && !hasExpensiveCall(plan) && maySkipRows(plan.child)) {
         const scan = compileScan(plan.child, undefined, column);
@@ -245,6 +255,11 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
  */
 function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
   return plan.kind === 'scan' && plan.lock === undefined && watch === undefined && !pastReaderOf(plan.table);
+}
+
+function compileCandidates(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
+  const [proposed, all] = [compileScan({ ...plan, candidates: undefined }, undefined), compileStep(exact, undefined)];
+  return (context) => (context.givenRanges.has(plan.givenBy!) ? proposed(context) : all(context));
 }
 
 function typesOf(plan: PhysicalPlan): readonly FieldType[] {

@@ -186,7 +186,7 @@ function accessRow(plan: Access, above: ParentContext, counted: number | undefin
     type: type === 'const' && above.bound.size > 0 ? 'eq_ref' : type,
     possible_keys: possibleKeys(plan, used),
     key: mergedKeys(plan) ?? used?.name ?? null,
-    key_len: used === undefined ? null : String(keyLength(table, used, parts)),
+    key_len: used === undefined || used.kind === 'vector' ? null : String(keyLength(table, used, parts)),
     ref: isReference ? points.map(([value]) => reference(value, above.bound)).join(',') : null,
     rows: counted === undefined ? read : Math.max(1, counted),
     filtered: Math.min(100, (100 * Math.max(1, passingRows)) / read),
@@ -212,18 +212,21 @@ function partitionsRead({ table, partitions }: Access, evaluation: EvaluationCon
 }
 
 function usedKey(plan: Access): IndexInfo | undefined {
+  if (plan.kind === 'scan' && plan.candidates !== undefined) return plan.candidates.index;
   const isByRecord = plan.kind === 'point-get' || plan.skipping !== undefined || isRestricted(plan.ranges);
   return plan.index ?? (isByRecord ? plan.table.indexes.find(({ primary }) => primary) : undefined);
 }
 
 function indexUse(plan: Access): readonly string[] {
   if (plan.kind !== 'scan') return [];
+  if (plan.candidates !== undefined) return ['Using vector index'];
   if (plan.skipping === undefined) return plan.covering ? ['Using index'] : [];
   return [plan.skipping.loose === undefined ? 'Using index for skip scan' : 'Using index for group-by'];
 }
 
 function accessType(plan: Access): string {
   if (plan.kind === 'point-get') return 'const';
+  if (plan.candidates !== undefined) return 'index';
   if (plan.merged !== undefined) return 'index_merge';
   if (plan.skipping !== undefined || plan.window !== undefined) return 'range';
   if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';

@@ -224,6 +224,7 @@ function scanText(scan: PhysicalScan): string {
   const isTable = index === undefined;
   const order = reverse ? ' (reverse)' : '';
   if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
+  if (scan.candidates !== undefined) return `Vector index search on ${alias} using ${scan.candidates.index.name}`;
   if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedKeys(scan)}`;
   if (scan.window !== undefined) return `Index range scan on ${alias} using ${keyName(scan)}`;
   if (scan.array !== undefined) return `Index lookup on ${alias} using ${keyName(scan)} (${list([scan.array.wanted])})`;

@@ -237,6 +237,7 @@ const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> =
 };
 
 function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
+  if (plan.kind === 'scan' && plan.candidates !== undefined) return 'VectorIndexSearch';
   if (plan.kind === 'scan' && plan.skipping !== undefined) return 'IndexSkipScan';
   if (plan.kind === 'scan' && plan.index !== undefined) return plan.covering ? 'IndexScan' : 'IndexLookUp';
   if (plan.kind === 'scan' && plan.merged !== undefined) return 'IndexMerge';
@@ -247,7 +248,7 @@ function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
 
 function objectOf(plan: PhysicalPlan): string {
   if (plan.kind === 'point-get' || plan.kind === 'scan') {
-    const names = mergedKeys(plan) ?? plan.index?.name;
+    const names = mergedKeys(plan) ?? (plan.kind === 'scan' ? (plan.candidates ?? plan) : plan).index?.name;
     const index = names === undefined ? '' : `, index:${names}`;
     return `table:${plan.alias}${index}`;
   }

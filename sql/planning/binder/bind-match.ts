@@ -49,7 +49,7 @@ export function bindMatch(binder: ExpressionBinder, node: ast.MatchAgainst): Exp
   return binder.call(MATCH, [figures, ...(inOrder as Expression[])]);
 }
 
-function columnNamed(binder: ExpressionBinder, reference: ast.ColumnReference): ScopeColumn | undefined {
+export function columnNamed(binder: ExpressionBinder, reference: ast.ColumnReference): ScopeColumn | undefined {
   for (let block = binder.block; ; block = block.outer) {
     const found = block.scope.find(reference, binder.clause);
     if (found !== undefined || block.outer === undefined) return found;

@@ -1,8 +1,10 @@
 /** Binds calls of the vector functions. */
 
-import { type Expression, isVectorFunction } from '../../../engine/index.ts';
+import { type Expression, INDEX_FUNCTIONS, isVectorFunction, isVectorIndex } from '../../../engine/index.ts';
 import type { FunctionCall } from '../../../parser/index.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
+import { columnNamed } from './bind-match.ts';
+import { tableOfOrigin } from './result-columns.ts';
 import { isStoredCall } from './stored-calls.ts';
 
 const METRIC_POSITION = 2;
@@ -17,7 +19,21 @@ export function bindVectorCall(binder: ExpressionBinder, node: FunctionCall): Ex
   const args = node.args.map((arg, i) =>
     (i === METRIC_POSITION ? binder.with({ fixLiterals: true }) : binder).bind(arg),
   );
-  return binder.call(node.name, args);
+  return binder.call(node.name === 'vec_distance' ? indexedFunction(binder, node) : node.name, args);
+}
+
+/** Returns the distance function of the arguments' vector index, or the call's own name unless there is exactly one. */
+function indexedFunction(binder: ExpressionBinder, { name, args }: FunctionCall): string {
+  const functions = args.flatMap((arg) => {
+    const named = arg.kind === 'column' ? columnNamed(binder, arg)?.origin : undefined;
+    const origin = named?.stored ?? named;
+    const table = origin && tableOfOrigin(binder.context.environment, origin);
+    return (table?.indexes ?? [])
+      .filter(isVectorIndex)
+      .filter(({ columns }) => table?.columns[columns[0]!.columnOffset]?.name === origin?.column)
+      .map(({ metric }) => INDEX_FUNCTIONS[metric]);
+  });
+  return new Set(functions).size === 1 ? functions[0]! : name;
 }
 
 /** Lets DISTANCE report an unknown metric, instead of a missing function. */

@@ -226,7 +226,13 @@ export function unrangedPath({ conditions }: DataSource, estimatedRows: number, 
   return { index: undefined, ranges, isPoint: false, covering: false, residual: conditions, estimatedRows, cost };
 }
 
+/** Returns the indexes whose entries the scan may read. */
 export function usableIndexes(source: DataSource): readonly IndexInfo[] {
+  return allowedIndexes(source).filter(({ kind }) => kind !== 'vector');
+}
+
+/** Like `usableIndexes`, but includes vector indexes. */
+export function allowedIndexes(source: DataSource): readonly IndexInfo[] {
   const { use, force, ignore } = source.indexHints;
   const wanted = force ?? use;
   return source.table.indexes.filter((index) => {

@@ -39,7 +39,7 @@ export function estimateRows(plan: LogicalPlan): number {
 function estimate(plan: LogicalPlan): number {
   switch (plan.kind) {
     case 'data-source':
-      return estimateSource(plan);
+      return plan.candidates?.estimatedRows ?? estimateSource(plan);
     case 'virtual-source':
       return UNKNOWN_ROWS;
     case 'values':

@@ -24,7 +24,7 @@ import {
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { keyFacts } from './column-conditions.ts';
-import { COLUMNAR_ROW_COST, HASH_BUILD_COST } from './cost-units.ts';
+import { COLUMNAR_ROW_COST, HASH_BUILD_COST, LOOKUP_COST } from './cost-units.ts';
 import { mergedPaths, searchPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skippingPaths } from './skipping-paths.ts';
@@ -46,6 +46,8 @@ export function accessPaths(source: DataSource): readonly AccessPath[] {
 }
 
 function findPaths(source: DataSource): readonly AccessPath[] {
+  const candidates = source.candidates?.estimatedRows;
+  if (candidates !== undefined) return [unrangedPath(source, candidates, candidates * LOOKUP_COST)];
   if (usesColumnar(source))
     return [unrangedPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW_COST)];
   const facts = conjunctsOf(keyFacts(source));

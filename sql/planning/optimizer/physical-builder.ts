@@ -15,6 +15,7 @@ import { select } from '../plan/plan-builders.ts';
 import { firstSource, isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { extremeRowsOf } from './min-max.ts';
+import { planNearest } from './nearest-search.ts';
 import { chooseOrdered, withLimitedBranches } from './ordered-plan.ts';
 import { choosePath, groupedPath } from './path-choice.ts';
 import { buildApply } from './physical-apply.ts';
@@ -188,6 +189,12 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const offset = plan.offset === undefined ? undefined : resolver.expression(plan.offset);
   const limit = { estimatedRows: Math.round(estimateRows(plan)), count, offset, found: plan.found };
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
+  const search = planNearest(rows, order, () => rowGoalOf(plan), context);
+  if (search !== undefined) {
+    const child = buildPhysical(search.rows, context);
+    const items = new Resolver(child.columns, context.outer).order(order);
+    return { kind: 'top-n', columns: child.columns, child, items, nearest: search.nearest, ...limit };
+  }
   const ordered =
     order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrdered(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';

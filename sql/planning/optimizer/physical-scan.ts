@@ -8,6 +8,7 @@ import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physica
 import { type AccessPath, ordersByUnsignedSuffix, providesOrder, usesColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
+import { choosePath } from './path-choice.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { Resolver } from './resolve.ts';
 
@@ -60,6 +61,12 @@ export function buildPath(
     ...(skipping && { skipping: { ...skipping, ranges: mapRanges(skipping.ranges, values.expression) } }),
     ...(usesColumnar(plan) ? { isColumnar: true } : {}),
   };
+  if (plan.candidates !== undefined && givenBy === undefined && order.length === 0) {
+    const { index, number, isWithinRadius } = plan.candidates;
+    const whole = { ...plan, candidates: undefined };
+    const candidates = { index, exact: buildPath(whole, choosePath(whole), context) };
+    return { ...scan, candidates, givenBy: number, conditions: [...scan.conditions, rows.expression(isWithinRadius)] };
+  }
   const { search } = path;
   if (search === undefined || lock !== undefined || given !== undefined) return scan;
   const items = [{ expression: rows.expression(search.match), descending: true }];

@@ -78,6 +78,17 @@ export interface DataSource {
   readonly onlyTested?: ReadonlySet<number> | undefined;
   /** Set if the operator above needs only a few rows of each group. It also accepts all the others. */
   readonly groups?: NeededGroups | undefined;
+  readonly candidates?: CandidateSource | undefined;
+}
+
+/** A top-N above reads only the rows that a vector index proposes. */
+export interface CandidateSource {
+  readonly index: IndexInfo;
+  /** The number under which the top-N supplies their keys. */
+  readonly number: number;
+  readonly estimatedRows: number;
+  /** True for the rows within the distance up to which the candidates are complete. */
+  readonly isWithinRadius: Expression;
 }
 
 /** One matching row is needed for each combination of values, or the rows with the extremes of a further column. */

@@ -5,7 +5,7 @@
  */
 
 import type { TableId } from '../../../base/index.ts';
-import type { Expression, IndexInfo, TableInfo } from '../../../engine/index.ts';
+import type { Expression, IndexInfo, IndexMetric, TableInfo } from '../../../engine/index.ts';
 import type { DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
 import type { VirtualTable } from '../../schema/catalog/virtual-schema.ts';
 import type {
@@ -190,8 +190,9 @@ export function findsRecords({
   window,
   merged,
   skipping,
-}: Pick<PhysicalScan, 'array' | 'window' | 'merged' | 'skipping'>): boolean {
-  return array !== undefined || window !== undefined || merged !== undefined || skipping !== undefined;
+  candidates,
+}: Pick<PhysicalScan, 'array' | 'window' | 'merged' | 'skipping' | 'candidates'>): boolean {
+  return (array ?? window ?? merged ?? skipping ?? candidates) !== undefined;
 }
 
 export interface PhysicalScan extends PhysicalBase, TableAccess {
@@ -212,6 +213,10 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
   readonly skipping?: KeySkipping | undefined;
+  /** The scan reads the candidates of a vector search, which `givenBy` supplies. Without any, `exact` runs instead. */
+  readonly candidates?: { readonly index: IndexInfo; readonly exact: PhysicalPlan } | undefined;
+  /** The scan searches a vector index of the columnar replica. It returns keys, each with two bounds of its distance. */
+  readonly probe?: VectorProbe | undefined;
   /** The number of rows that a LIMIT is expected to take through the operators in between. It sizes the first batch. */
   readonly expectedRows?: number | undefined;
   /**
@@ -360,6 +365,37 @@ export interface PhysicalSort extends PhysicalUnary {
 export interface PhysicalTopN extends Omit<PhysicalLimit, 'kind'> {
   readonly kind: 'top-n';
   readonly items: readonly SortItem[];
+  readonly nearest?: NearestSearch | undefined;
+}
+
+/** How a top-N by distance gets candidates from a vector index, for the scan below it. */
+export interface NearestSearch {
+  readonly query: Expression;
+  readonly search: PhysicalScan & { readonly probe: VectorProbe };
+  /** The slot for the distance up to which the candidates are complete. It is also the `givenBy` of the scan. */
+  readonly radiusSlot: number;
+  /** The query's upper bounds on the distance, applied to the radius. If one is not true, no further row can match. */
+  readonly bounds: readonly Expression[];
+}
+
+export interface VectorProbe {
+  readonly columnOffset: number;
+  readonly metric: IndexMetric;
+  /** A scan with the conditions that the replica tests, and their columns. */
+  readonly filter: PhysicalScan;
+  /** The parameter slots of the query vector and of the number of rows to find. */
+  readonly querySlot: number;
+  readonly countSlot: number;
+  /** The number that stands for a NULL distance, which sorts before or after all others. */
+  readonly nullDistance: number;
+  readonly skipsNullVectors: boolean;
+  /** A hint names the index, so it is used even for a small table. */
+  readonly isForced: boolean;
+}
+
+/** Returns whether the plan uses a vector index. It then has to run in the server, which can reach the replicas. */
+export function usesVectorIndex(plan: PhysicalPlan): boolean {
+  return plan.kind === 'scan' ? plan.candidates !== undefined : physicalChildren(plan).some(usesVectorIndex);
 }
 
 export interface PhysicalLimit extends PhysicalUnary {

@@ -4,12 +4,17 @@
  */
 
 import { runtime } from '../../../base/index.ts';
-import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { isVectorIndex, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 
 const OPTION = 'tiflash_replica';
 
 export function columnarReplicasOf({ options }: Pick<TableInfo, 'options'>): number {
   return Number(options[OPTION] ?? 0);
+}
+
+/** Returns whether the table's definition calls for a replica. A vector index is stored in one. */
+export function needsColumnarReplica(table: TableInfo): boolean {
+  return columnarReplicasOf(table) > 0 || table.indexes.some(isVectorIndex);
 }
 
 /** Returns the options with `count` replicas. A count of 0 removes the option. */

@@ -75,6 +75,7 @@ interface IndexJson {
   readonly is_unique: boolean;
   readonly is_primary: boolean;
   readonly is_invisible: boolean;
+  readonly vector_metric?: IndexInfo['metric'];
 }
 
 interface TableJson {
@@ -143,7 +144,7 @@ const states: readonly SchemaState[] = [
   'delete-reorganization',
   'public',
 ];
-const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial', 'array'];
+const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial', 'array', 'vector'];
 
 function stateOf(number: number): SchemaState {
   return states[number] ?? 'none';
@@ -374,6 +375,7 @@ function encodeIndex(table: TableInfo, index: IndexInfo): IndexJson {
     is_unique: index.unique,
     is_primary: index.primary,
     is_invisible: index.invisible,
+    vector_metric: index.metric,
   };
 }
 
@@ -389,6 +391,7 @@ function decodeIndex(json: IndexJson): IndexInfo {
     unique: json.is_unique,
     primary: json.is_primary,
     invisible: json.is_invisible,
+    ...(json.vector_metric && { metric: json.vector_metric }),
     kind: indexKinds[json.index_type - 1] ?? 'btree',
     comment: json.comment,
     state: stateOf(json.state),

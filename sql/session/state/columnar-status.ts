@@ -2,6 +2,16 @@
 
 import type { TableInfo } from '../../../engine/index.ts';
 
+/** The live rows of a vector index in one partition or shard. Searches scan those that are not indexed. */
+export interface VectorIndexRows {
+  readonly id: number;
+  readonly indexed: number;
+  /** The rows whose index is still to be built. */
+  readonly waiting: number;
+  /** The newest rows, which are too few for an index. */
+  readonly recent: number;
+}
+
 export interface ColumnarReplicaStatus {
   readonly isAvailable: boolean;
   /** The load progress, from 0 to 1. */
@@ -12,6 +22,7 @@ export interface ColumnarReplicaStatus {
   readonly reason: string | undefined;
   readonly memoryBytes: number;
   readonly diskBytes: number;
+  readonly vectorIndexes?: readonly VectorIndexRows[] | undefined;
 }
 
 export interface ColumnarStatus {

@@ -4,8 +4,9 @@
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
+import type { Batch } from '../../../engine/index.ts';
 import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
-import type { ExecutablePlan, StatementOutcome } from '../../statement/statement-context.ts';
+import type { ExecutablePlan, StatementOutcome, VectorSearchRequest } from '../../statement/statement-context.ts';
 import type { RunningSession, StatementRun } from './statement-run.ts';
 
 export interface PlanOffload {
@@ -19,4 +20,10 @@ export interface PlanOffload {
     session: RunningSession,
     writer: ResultWriter,
   ): ValueOrPromise<StatementOutcome> | undefined;
+  /** See `StatementContext`. */
+  searchVectors?(
+    request: VectorSearchRequest,
+    run: StatementRun,
+    session: RunningSession,
+  ): Promise<readonly Batch[] | undefined>;
 }

@@ -5,6 +5,7 @@
 
 import { defined, type ValueOrPromise } from '../../../base/index.ts';
 import {
+  type Batch,
   type Collation,
   type Datum,
   type EvaluationContext,
@@ -29,6 +30,7 @@ import type {
   StatementKind,
   StatementTransaction,
   TriggeredRow,
+  VectorSearchRequest,
 } from '../../statement/statement-context.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import type { ServerContext } from './server-context.ts';
@@ -134,6 +136,10 @@ export class StatementRun extends StatementEvaluation implements StatementContex
 
   variable(name: string): TypedValue {
     return this.#session.functions.systemVariable(undefined, name);
+  }
+
+  searchVectors(request: VectorSearchRequest): Promise<readonly Batch[] | undefined> | undefined {
+    return this.#session.server.offload?.searchVectors?.(request, this, this.#session);
   }
 
   get replicatedStep(): ReplicatedStep | undefined {

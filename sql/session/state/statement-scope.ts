@@ -9,6 +9,8 @@ export class StatementScope {
   reader: ValueOrPromise<Reader> | undefined;
   /** The reader's timestamp, if it is a snapshot outside a transaction. */
   readTs: Ts | undefined;
+  /** The reader's timestamp, if it is a new snapshot below the writes of a READ COMMITTED transaction. */
+  overlaidTs: Ts | undefined;
   /** Releases the GC hold on a snapshot that only this statement reads. */
   release: (() => void) | undefined;
   /** Counts released readers, so that a reader that arrives after its release is not held. */
@@ -38,6 +40,7 @@ export class StatementScope {
     this.readersLeft++;
     this.reader = undefined;
     this.readTs = undefined;
+    this.overlaidTs = undefined;
     this.release?.();
     this.release = undefined;
   }

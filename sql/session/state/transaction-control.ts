@@ -15,6 +15,7 @@ import {
   type InterruptibleWaits,
   isPromise,
   type Key,
+  type KeyRange,
   NO_TS,
   type Timers,
   type Ts,
@@ -41,6 +42,7 @@ import {
   type IndexedTable,
   type RowCounts,
   SchemaChangedError,
+  type SplitView,
   type StatementTransaction,
 } from '../../statement/statement-context.ts';
 import { RowCountChanges } from './row-count-changes.ts';
@@ -271,7 +273,10 @@ export class TransactionControl implements StatementTransaction {
     const reader = chain(this.freshTs(), (ts): Reader => {
       this.#checkSchemaVersion(ts);
       const own = this.#transaction;
-      if (own !== undefined) return own.currentReader(ts);
+      if (own !== undefined) {
+        this.#statement.overlaidTs = ts;
+        return own.currentReader(ts);
+      }
       this.#statement.readTs = ts;
       return this.#pinSnapshot(this.#snapshot(ts, this.#settings.reads()), statement);
     });
@@ -315,8 +320,23 @@ export class TransactionControl implements StatementTransaction {
 
   get committedReadTs(): Ts | undefined {
     const transaction = this.#transaction;
+    return transaction !== undefined && (transaction.activity?.writeCount ?? 1) > 0 ? undefined : this.#snapshotTs();
+  }
+
+  splitView(ranges: readonly KeyRange[], maxKeys: number): SplitView | undefined {
+    const ts = this.#statement.overlaidTs ?? this.#snapshotTs();
+    if (ts === undefined) return undefined;
+    const writtenKeys: Key[] = [];
+    for (const range of ranges) {
+      for (const [key] of this.#transaction?.writes?.(range) ?? [])
+        if (writtenKeys.push(key) > maxKeys) return undefined;
+    }
+    return { ts, writtenKeys };
+  }
+
+  #snapshotTs(): Ts | undefined {
+    const transaction = this.#transaction;
     if (this.#statement.locksReads) return undefined;
-    if (transaction !== undefined && (transaction.activity?.writeCount ?? 1) > 0) return undefined;
     const { ts, readTs } = this.#statement;
     if (ts !== undefined) return ts;
     if (this.isAutocommit && transaction !== undefined) return transaction.startTs;

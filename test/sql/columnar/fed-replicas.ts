@@ -1,7 +1,7 @@
 /** Feeds the replica of one table with the commands that a server sends, and keeps a model of its rows. */
 
 import assert from 'node:assert/strict';
-import type { Disk, Ts } from '../../../base/index.ts';
+import { type Disk, realEnv, type Ts } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
 import {
   decodeReplicaAck,
@@ -38,7 +38,12 @@ export class FedReplica {
 
   constructor(disk: Disk, table: TableInfo, options: Partial<ReplicaSetOptions> = {}) {
     const clock = { nowMs: () => this.nowMs, nowMicros: () => 1000 * this.nowMs, monotonicMs: () => this.nowMs };
-    this.replicas = new ReplicaSet({ env: { clock, disk }, limitBytes: 1 << 30, directory: DIRECTORY, ...options });
+    this.replicas = new ReplicaSet({
+      env: { clock, disk, timers: realEnv.timers },
+      limitBytes: 1 << 30,
+      directory: DIRECTORY,
+      ...options,
+    });
     this.table = table;
     this.#disk = disk;
   }

@@ -18,6 +18,7 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
+import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
 import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
@@ -66,6 +67,7 @@ function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.Alter
   editor.replace('obsolete-engine', engine);
   for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
   nameReferencedColumns(editor, node, table);
+  editVectorIndexes(editor, node, table);
   for (const { name, options } of columnsOf(node)) {
     const column = findNamed(table.columns, name.name);
     for (const option of options) {
@@ -256,7 +258,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   }
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
-  const text = editor.isEdited ? editor.toString() : job.query;
+  const text = createdVectorIndex(node, nameText(place), after) ?? (editor.isEdited ? editor.toString() : job.query);
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const mayRefuseZeros =
@@ -269,6 +271,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const skipsForeignKeys = copiesForeignKeyColumn(context, place.database, before, after);
   const isAsWritten =
     !editor.isEdited &&
+    text === job.query &&
     !skipsForeignKeys &&
     !prefersUtc &&
     copiesAsMysql !== true &&

@@ -1,0 +1,168 @@
+/**
+ * Builds the vector index of one segment. The estimate from sign bits and its error are those of RaBitQ (Gao and Long,
+ * 2024). A build holds the decoded column, and about as much again for the sample, the codes and the file.
+ */
+
+import { assert, type Steps } from '../../../../base/index.ts';
+import { type ColumnPart, NO_TEXT } from '../column.ts';
+import { KeyList, mixed } from '../row-keys.ts';
+import { ChunkWriter, type Extent } from '../segments/segment-file.ts';
+import {
+  CODE_CHUNK,
+  DIRECTORY,
+  GROUP_ROWS,
+  type IndexedColumn,
+  SIGN_CHUNK,
+  type StoredVectorIndex,
+  VECTOR_INDEX_FORMAT,
+  writeArrays,
+} from './index-format.ts';
+import { IndexSpace } from './index-space.ts';
+import { assignPoints, trainCentroids } from './k-means.ts';
+
+const MIN_CLUSTER_ROWS = 128;
+const SAMPLE_PER_CLUSTER = 32;
+const MAX_CODE = 127;
+/** The variance that the rounding of the query adds to an estimate, in the units of the variance from the signs. */
+const QUERY_VARIANCE = 0.02;
+
+export type VectorAt = (row: number) => Uint8Array | null;
+
+/** Reads vectors without copying them. `missing` is the value of rows that are older than the column. */
+export function vectorsOf(part: ColumnPart | undefined, missing: Uint8Array | null): VectorAt {
+  if (part === undefined) return () => missing;
+  assert(part.kind === 'texts', 'vectors are stored as binary strings');
+  const { codes, ends } = part;
+  const { buffer, byteOffset } = part.bytes;
+  return (row) => {
+    const code = codes[row]!;
+    return code === NO_TEXT ? null : new Uint8Array(buffer, byteOffset + ends[code]!, ends[code + 1]! - ends[code]!);
+  };
+}
+
+export function* buildIndex(indexed: IndexedColumn, vectorAt: VectorAt, keys: KeyList): Steps<StoredVectorIndex> {
+  const space = new IndexSpace(indexed.metric, indexed.dimension);
+  const { width } = space;
+  const count = keys.length;
+  const centroids = yield* chooseCentroids(space, vectorAt, count);
+  const clusters = Array.from({ length: centroids.length / width }, (_, at) => ({
+    centroid: centroids.subarray(at * width, (at + 1) * width),
+    rows: [] as number[],
+  }));
+  const unclustered = { null: [] as number[], undefined: [] as number[], extreme: [] as number[] };
+  const residuals = new Residuals(count, width);
+  const pointAt = (row: number): Float32Array | undefined => {
+    const vector = vectorAt(row);
+    const point = vector === null ? 'null' : space.pointOf(vector);
+    if (typeof point !== 'string') return point;
+    unclustered[point].push(row);
+    return undefined;
+  };
+  yield* assignPoints(centroids, { width, count }, pointAt, (point, at, row) => {
+    clusters[at]!.rows.push(row);
+    residuals.set(row, point, clusters[at]!.centroid);
+  });
+
+  const used = clusters.filter(({ rows }) => rows.length > 0);
+  const writer = new ChunkWriter();
+  const extents: Extent[] = [];
+  const usedCentroids = new Float32Array(used.length * width);
+  for (const [at, { rows, centroid }] of used.entries()) {
+    extents.push(residuals.writeSigns(writer, rows), residuals.writeCodes(writer, rows, keys));
+    usedCentroids.set(centroid, at * width);
+    yield;
+  }
+  const directory = writeArrays(writer, DIRECTORY, {
+    centroids: usedCentroids,
+    radii: new Float32Array(used.map(({ rows }) => residuals.longest(rows))),
+    extents: new Int32Array(extents.flatMap(({ offset, length, checksum }) => [offset, length, checksum])),
+    null: new Int32Array(unclustered.null),
+    undefined: new Int32Array(unclustered.undefined),
+    extreme: new Int32Array(unclustered.extreme),
+  });
+  return { ...indexed, format: VECTOR_INDEX_FORMAT, file: writer.finish(), directory, clusterCount: used.length };
+}
+
+function* chooseCentroids(space: IndexSpace, vectorAt: VectorAt, rows: number): Steps<Float32Array> {
+  const wanted = SAMPLE_PER_CLUSTER * Math.ceil(Math.min(Math.sqrt(rows), rows / MIN_CLUSTER_ROWS));
+  const sample: Float32Array[] = [];
+  for (let i = 1; i <= wanted; i++) {
+    const vector = vectorAt((mixed(i) >>> 0) % rows);
+    const point = vector && space.pointOf(vector);
+    if (point instanceof Float32Array) sample.push(point.slice());
+    if (i % SAMPLE_PER_CLUSTER === 0) yield;
+  }
+  return yield* trainCentroids(sample, Math.max(1, Math.ceil(sample.length / SAMPLE_PER_CLUSTER)), space.width);
+}
+
+/** The quantized residuals of a segment, by row. */
+class Residuals {
+  readonly #width: number;
+  readonly #codes: Int8Array;
+  readonly #scales: Float32Array;
+  readonly #squaredLengths: Float32Array;
+  readonly #factors: Float32Array;
+
+  constructor(rows: number, width: number) {
+    this.#width = width;
+    this.#codes = new Int8Array(rows * width);
+    this.#scales = new Float32Array(rows);
+    this.#squaredLengths = new Float32Array(rows);
+    this.#factors = new Float32Array(rows);
+  }
+
+  set(row: number, point: Float32Array, centroid: Float32Array): void {
+    const [width, codes] = [this.#width, this.#codes];
+    let [squares, magnitudes, largest] = [0, 0, 0];
+    for (let i = 0; i < width; i++) {
+      const magnitude = Math.abs(point[i]! - centroid[i]!);
+      squares += magnitude * magnitude;
+      magnitudes += magnitude;
+      if (magnitude > largest) largest = magnitude;
+    }
+    if (largest === 0) return;
+    const steps = MAX_CODE / largest;
+    for (let i = 0; i < width; i++) codes[row * width + i] = Math.floor((point[i]! - centroid[i]!) * steps + 0.5);
+    this.#scales[row] = 1 / steps;
+    this.#squaredLengths[row] = squares;
+    this.#factors[row] = squares / magnitudes;
+  }
+
+  longest(rows: readonly number[]): number {
+    return Math.sqrt(rows.reduce((most, row) => Math.max(most, this.#squaredLengths[row]!), 0));
+  }
+
+  writeSigns(writer: ChunkWriter, rows: readonly number[]): Extent {
+    const [width, codes] = [this.#width, this.#codes];
+    const groupBytes = (GROUP_ROWS * width) / 8;
+    const signs = new Uint8Array(Math.ceil(rows.length / GROUP_ROWS) * groupBytes);
+    for (const [position, row] of rows.entries()) {
+      const first = Math.floor(position / GROUP_ROWS) * groupBytes + (position % GROUP_ROWS);
+      // The bit is set for an element that is not negative.
+      for (let i = 0; i < width; i++)
+        signs[first + (i >> 3) * GROUP_ROWS]! |= (~codes[row * width + i]! >>> 31) << (i & 7);
+    }
+    const squaredLengths = new Float32Array(rows.map((row) => this.#squaredLengths[row]!));
+    const factors = new Float32Array(rows.map((row) => this.#factors[row]!));
+    const deviations = factors.map((factor, i) =>
+      Math.sqrt(Math.max(0, factor * factor * width - (1 - QUERY_VARIANCE) * squaredLengths[i]!) / (width - 1)),
+    );
+    return writeArrays(writer, SIGN_CHUNK, { rows: new Int32Array(rows), squaredLengths, factors, deviations, signs });
+  }
+
+  writeCodes(writer: ChunkWriter, rows: readonly number[], allKeys: KeyList): Extent {
+    const width = this.#width;
+    const codes = new Uint8Array(rows.length * width);
+    const keys = new KeyList();
+    for (const [position, row] of rows.entries()) {
+      codes.set(this.#codes.subarray(row * width, (row + 1) * width), position * width);
+      keys.addFrom(allKeys, row);
+    }
+    return writeArrays(writer, CODE_CHUNK, {
+      scales: new Float32Array(rows.map((row) => this.#scales[row]!)),
+      codes,
+      keyEnds: keys.ends.subarray(0, rows.length + 1),
+      keys: keys.bytes.subarray(0, keys.ends[rows.length]),
+    });
+  }
+}

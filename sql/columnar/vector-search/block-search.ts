@@ -1,0 +1,151 @@
+/** The search in one block: through the clusters of its index, nearest first, or else through all its rows. */
+
+import { readBinary, type Steps } from '../../../base/index.ts';
+import { allRows, type ColumnInfo, vectorDistance } from '../../../engine/index.ts';
+import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
+import type { KeyList } from '../storage/row-keys.ts';
+import type { BlockState } from '../storage/table-view.ts';
+import { type VectorAt, vectorsOf } from '../storage/vector-index/build-index.ts';
+import { type CodeChunk, isSameIndex, type SignChunk } from '../storage/vector-index/index-format.ts';
+import type { IndexSpace } from '../storage/vector-index/index-space.ts';
+import { positionOfLeast } from '../storage/vector-index/k-means.ts';
+import { centroidDistances, QueryResidual } from '../storage/vector-index/kernels.ts';
+import type { SegmentIndex } from '../storage/vector-index/segment-index.ts';
+import { indexedColumn, originVector } from '../storage/vector-index/table-indexes.ts';
+import { type RowFilter, STEP_ROWS } from './block-filter.ts';
+import type { Candidates } from './candidates.ts';
+
+/** What the blocks of one search share. */
+export interface Search {
+  readonly probe: VectorProbe;
+  readonly column: ColumnInfo;
+  readonly space: IndexSpace;
+  readonly vector: Uint8Array;
+  readonly point: Float32Array;
+  readonly pointLength: number;
+  /** A row is passed over if its sign bits put it this many standard deviations beyond the radius. */
+  readonly deviations: number;
+  readonly candidates: Candidates;
+}
+
+/** The relative error of points and distances in float32. */
+const FLOAT_ERROR = 1e-6;
+/** The variance of rounding to an integer. */
+const ROUNDING_VARIANCE = 1 / 12;
+/** The bounds from a code are this many standard deviations wider than those from sign bits, which costs little. */
+const EXTRA_CODE_DEVIATIONS = 1.5;
+
+export class BlockSearch {
+  readonly #search: Search;
+  readonly #state: BlockState;
+  readonly #keyPrefix: string;
+  readonly #filter: RowFilter;
+  readonly #index: SegmentIndex | undefined;
+  /** The squared distance to each centroid, or Infinity once the cluster has been visited. */
+  #distances: Float32Array | undefined;
+  readonly clusterCount: number;
+
+  constructor(search: Search, state: BlockState, keyPrefix: string, filter: RowFilter) {
+    const wanted = indexedColumn(search.column, search.probe.metric);
+    this.#search = search;
+    this.#state = state;
+    this.#keyPrefix = keyPrefix;
+    this.#filter = filter;
+    this.#index = state.vectorIndexes?.find(({ stored }) => isSameIndex(stored, wanted));
+    this.clusterCount = this.#index?.stored.clusterCount ?? 0;
+  }
+
+  /** Adds the rows that are in no cluster, with their exact distances. */
+  *scanUnclustered(): Steps<void> {
+    const { probe, column, vector, candidates } = this.#search;
+    const { contents } = this.#state;
+    let vectorAt: VectorAt | undefined;
+    const exactly = (row: number): number | undefined => {
+      vectorAt ??= vectorsOf(contents.part(column.id), originVector(column));
+      const own = vectorAt(row);
+      if (own === null && probe.skipsNullVectors) return undefined;
+      return (own?.length === vector.length ? vectorDistance(probe.metric, own, vector) : null) ?? probe.nullDistance;
+    };
+    const directory = this.#index?.directory();
+    yield* this.#scan(directory === undefined ? allRows(contents.length) : [...directory.extreme], exactly);
+    if (directory === undefined || probe.nullDistance > candidates.radius) return;
+    yield* this.#scan(
+      [...directory.undefined, ...(probe.skipsNullVectors ? [] : directory.null)],
+      () => probe.nullDistance,
+    );
+  }
+
+  *#scan(all: readonly number[], distanceOf: (row: number) => number | undefined): Steps<void> {
+    const { candidates } = this.#search;
+    let keys: KeyList | undefined;
+    for (let from = 0; from < all.length; from += STEP_ROWS) {
+      const rows = all.slice(from, from + STEP_ROWS);
+      for (const at of this.#filter(rows)) {
+        const distance = distanceOf(rows[at]!);
+        if (distance === undefined || distance > candidates.radius) continue;
+        keys ??= this.#state.contents.keys();
+        candidates.add({ key: this.#keyPrefix + keys.keyAt(rows[at]!), least: distance, greatest: distance });
+      }
+      yield;
+    }
+  }
+
+  /** Searches the nearest cluster that has not been visited. There must be one. */
+  visitNextCluster(): void {
+    const { space, point } = this.#search;
+    const index = this.#index!;
+    const directory = index.directory();
+    this.#distances ??= centroidDistances(directory.centroids, space.width)(point).slice();
+    const cluster = positionOfLeast(this.#distances);
+    const distance = Math.sqrt(this.#distances[cluster]!);
+    this.#distances[cluster] = Number.POSITIVE_INFINITY;
+    if (distance - directory.radii[cluster]! > this.#reach(distance)) return;
+
+    const signs = index.signs(directory, cluster);
+    const centroid = directory.centroids.subarray(cluster * space.width, (cluster + 1) * space.width);
+    const residual = new QueryResidual(point, centroid, signs.signs);
+    const near = this.#nearPositions(signs, residual, distance);
+    const passing = near.length === 0 ? near : this.#filter(near.map((position) => signs.rows[position]!));
+    if (passing.length === 0) return;
+    const codes = index.codes(directory, cluster);
+    for (const at of passing) this.#refine(codes, near[at]!, residual);
+  }
+
+  /** Returns the radius between points, with room for the error in distances of this magnitude. */
+  #reach(distance: number): number {
+    const { space, candidates, pointLength } = this.#search;
+    return space.fromMetric(candidates.radius) + FLOAT_ERROR * (pointLength + distance);
+  }
+
+  /** Returns the rows of a cluster that may be within the radius, judging by their sign bits. */
+  #nearPositions(
+    { squaredLengths, factors, deviations }: SignChunk,
+    residual: QueryResidual,
+    distance: number,
+  ): number[] {
+    const limit = this.#reach(distance) ** 2 - distance ** 2;
+    const spread = this.#search.deviations * distance;
+    const near: number[] = [];
+    for (let position = 0; position < factors.length; position++) {
+      const product = factors[position]! * residual.productWithSigns(position) + spread * deviations[position]!;
+      if (squaredLengths[position]! - 2 * product <= limit) near.push(position);
+    }
+    return near;
+  }
+
+  #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, residual: QueryResidual): void {
+    const { space, candidates, pointLength, deviations } = this.#search;
+    const scale = scales[position]!;
+    const distance = residual.distanceToCode(
+      codes.subarray(position * space.width, (position + 1) * space.width),
+      scale,
+    );
+    // The rounding error has a part along the line to the query, and a part across it that only adds to the distance.
+    const variance = ROUNDING_VARIANCE * scale * scale;
+    const along = (deviations + EXTRA_CODE_DEVIATIONS) * Math.sqrt(variance) + FLOAT_ERROR * (pointLength + distance);
+    const least = space.toMetric(Math.sqrt(Math.max(0, Math.max(0, distance - along) ** 2 - variance * space.width)));
+    if (least > candidates.radius) return;
+    const key = this.#keyPrefix + readBinary(keys, keyEnds[position]!, keyEnds[position + 1]!);
+    candidates.add({ key, least, greatest: space.toMetric(distance + along) });
+  }
+}

@@ -1,0 +1,45 @@
+/** The rows that may be among the nearest ones. Each has a least and a greatest possible distance. */
+
+import { Heap } from '../../../base/index.ts';
+import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { MAX_VECTOR_CANDIDATES } from '../../statement/limits.ts';
+
+export interface Candidate {
+  /** The record key, with one character for each byte. */
+  readonly key: string;
+  readonly least: number;
+  readonly greatest: number;
+}
+
+export class Candidates {
+  readonly #count: number;
+  /** The lowest upper bounds, with the highest of them first. */
+  readonly #bounds = new Heap<number>((one, other) => one > other);
+  #list: Candidate[] = [];
+  /** Enough rows are within this distance, so a row that is certainly beyond it is not needed. */
+  radius = Number.POSITIVE_INFINITY;
+  /** The number of times that a row was among the nearest when it was added. */
+  improvements = 0;
+
+  constructor(count: number) {
+    this.#count = count;
+  }
+
+  add(candidate: Candidate): void {
+    const bounds = this.#bounds;
+    if (this.#list.push(candidate) > 2 * MAX_VECTOR_CANDIDATES) this.#list = this.remaining();
+    if (candidate.greatest >= this.radius) return;
+    this.improvements++;
+    if (bounds.items.length < this.#count) bounds.add(candidate.greatest);
+    else bounds.replaceFirst(candidate.greatest);
+    if (bounds.items.length === this.#count) this.radius = bounds.first!;
+  }
+
+  /** Throws ColumnsUnavailable if there are too many. */
+  remaining(): Candidate[] {
+    const remaining = this.#list.filter(({ least }) => least <= this.radius);
+    if (remaining.length > MAX_VECTOR_CANDIDATES)
+      throw new ColumnsUnavailable('too many rows have nearly the same distance');
+    return remaining;
+  }
+}

@@ -1,0 +1,65 @@
+/** The server's side of a search in a vector index. It runs as a small query in the replica process or on the nodes. */
+
+import type { Batch } from '../../../engine/index.ts';
+import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { u32 } from '../../offload/link.ts';
+import { pack } from '../../offload/packing.ts';
+import { QueryReads } from '../../offload/read-proxy.ts';
+import { RelayedQuery } from '../../offload/relayed-query.ts';
+import { imageOf } from '../../offload/session-image.ts';
+import type { PortableQuery, Task } from '../../offload/task.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { drain } from '../../session/state/result-delivery.ts';
+import type { RunningSession, StatementRun } from '../../session/state/statement-run.ts';
+import type { VectorSearchRequest } from '../../statement/statement-context.ts';
+import type { ColumnarRoute } from '../columnar-router.ts';
+import { MAX_VECTOR_LAG_WAIT_MS } from '../limits.ts';
+import { typesOf } from '../plan-properties.ts';
+
+const packedSearches = new WeakMap<PhysicalScan, Buffer>();
+
+function packSearch(plan: PhysicalScan): Buffer {
+  const query: PortableQuery = {
+    plan: { plan, initial: [], slotCount: 0 },
+    columns: [],
+    readsTables: true,
+    isAnalyzed: false,
+  };
+  return pack(query);
+}
+
+/** Returns the candidates of all shards, or undefined if the replicas cannot serve the search. */
+export async function searchReplicas(
+  route: ColumnarRoute,
+  { search, parameters, ts }: VectorSearchRequest,
+  run: StatementRun,
+  session: RunningSession,
+): Promise<readonly Batch[] | undefined> {
+  const query = memoized(packedSearches, search, packSearch);
+  const task: Task = {
+    parameters,
+    rowFormat: undefined,
+    statementMicros: run.statementMicros,
+    session: imageOf(session),
+    columnsAt: ts,
+    spread: route.spread,
+  };
+  try {
+    const waitLimit = { limitMs: MAX_VECTOR_LAG_WAIT_MS, checkInterrupted: () => run.checkInterrupted() };
+    const { host, nodes } = await route.reach([search.table.id], ts, waitLimit);
+    const statement = { run, session, deadlineMs: Number.POSITIVE_INFINITY };
+    const body = [u32(query.length), query, pack(task)];
+    const source = new RelayedQuery(host, new QueryReads(undefined, run, nodes), statement, typesOf(search), body);
+    const batches: Batch[] = [];
+    await drain(
+      source,
+      (batch) => void batches.push(batch),
+      () => undefined,
+    );
+    return batches;
+  } catch (error) {
+    if (error instanceof ColumnsUnavailable) return undefined;
+    throw error;
+  }
+}

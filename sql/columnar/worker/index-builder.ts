@@ -1,0 +1,54 @@
+/** Builds the missing vector indexes of all replicas in the background, one segment at a time to bound the memory. */
+
+import { reportIfBug, type Steps, type TaskEnv, yieldNow } from '../../../base/index.ts';
+import type { Replica } from './replica.ts';
+import type { ReplicaMemory } from './replica-memory.ts';
+
+/** Queries and changes are served after this much work. */
+const SLICE_MS = 10;
+
+export class IndexBuilder {
+  readonly #env: TaskEnv;
+  readonly #memory: ReplicaMemory;
+  /** The replicas take turns. */
+  readonly #queue = new Set<Replica>();
+  /** Resolves when no index is missing. Never rejects. */
+  running: Promise<void> | undefined;
+
+  constructor(env: TaskEnv, memory: ReplicaMemory) {
+    this.#env = env;
+    this.#memory = memory;
+  }
+
+  /** Queues the replica if one of its segments lacks an index. */
+  check(replica: Replica): void {
+    if (replica.failure !== undefined || replica.table.vectorIndexes.nextBuild() === undefined) return;
+    this.#queue.add(replica);
+    this.running ??= this.#run();
+  }
+
+  async #run(): Promise<void> {
+    for (const replica of this.#queue) {
+      await yieldNow(this.#env.timers);
+      this.#queue.delete(replica);
+      try {
+        const steps = replica.table.vectorIndexes.nextBuild();
+        while (steps !== undefined && this.#runSlice(steps)) await yieldNow(this.#env.timers);
+        this.#memory.balance(replica);
+      } catch (error) {
+        reportIfBug(error);
+        replica.damaged(String(error));
+      }
+      if (this.#memory.isBehind(replica)) await replica.files?.idle();
+      this.check(replica);
+    }
+    this.running = undefined;
+  }
+
+  /** Returns whether steps are left. */
+  #runSlice(steps: Steps<void>): boolean {
+    const endMs = this.#env.clock.monotonicMs() + SLICE_MS;
+    while (steps.next().done !== true) if (this.#env.clock.monotonicMs() >= endMs) return true;
+    return false;
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * A top-N by distance that uses a vector index. The index proposes the keys of all rows within some radius of the query
+ * vector, and the keys that the transaction has written are added. The ordinary plan then runs on the rows of those keys
+ * that are within the radius. If it produces too few, the search is repeated with more candidates, and finally without the
+ * index. So the index decides only which rows are read, and never what they contain or how many are returned.
+ */
+
+import { type Key, type KeyRange, keyFromBytes, nextKey, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  type Batch,
+  compileExpression,
+  compilePredicate,
+  type FieldType,
+  type Operator,
+} from '../../../engine/index.ts';
+import type { NearestSearch, PhysicalTopN } from '../../planning/plan/physical-plan.ts';
+import { MAX_VECTOR_CANDIDATES } from '../../statement/limits.ts';
+import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
+import { compileRanges } from './key-ranges.ts';
+
+/** A search ends when its best rows stop changing, which says little about fewer rows than this. */
+const MIN_CANDIDATES = 10;
+const GROWTH_FACTOR = 8;
+/** The radius of a search that has found all rows. */
+const UNBOUNDED = Number.MAX_VALUE;
+
+export interface NearestParts {
+  readonly input: OperatorFactory;
+  /** Returns the limit plus the offset. */
+  neededRows(context: ExecutionContext): number;
+  topN(input: Operator, context: ExecutionContext): Operator;
+}
+
+/** Gives the scan about `count` candidates, or none for an exact search. Returns whether further rows could match. */
+type Propose = (context: ExecutionContext, count: number) => Promise<boolean>;
+
+export function compileNearest(plan: PhysicalTopN, nearest: NearestSearch, parts: NearestParts): OperatorFactory {
+  const output = plan.columns.map(({ type }) => type);
+  const propose = compileProposal(nearest);
+  return (context) => new NearestOperator(output, parts, propose, context);
+}
+
+function compileProposal({ query, search, radiusSlot, bounds }: NearestSearch): Propose {
+  const queryOf = compileExpression(query).evaluateRow;
+  const tests = bounds.map(compilePredicate);
+  const tableRanges = compileRanges(search.probe.filter);
+  return async ({ statement, evaluation, parameters, givenRanges, locks }, count) => {
+    givenRanges.delete(radiusSlot);
+    if (count > MAX_VECTOR_CANDIDATES || locks !== undefined) return false;
+    const view = statement.transaction.splitView?.(tableRanges(evaluation), MAX_VECTOR_CANDIDATES);
+    if (view === undefined) return false;
+    parameters[search.probe.querySlot] = queryOf([], evaluation);
+    parameters[search.probe.countSlot] = count;
+    const batches = await statement.searchVectors?.({ search, parameters, ts: view.ts });
+    if (batches === undefined) return false;
+    const { keys, radius } = nearestOf(batches, count);
+    const sorted = [...new Set([...keys, ...view.writtenKeys])].sort();
+    givenRanges.set(
+      radiusSlot,
+      sorted.map((start): KeyRange => ({ start, end: nextKey(start) })),
+    );
+    parameters[radiusSlot] = radius;
+    return radius < UNBOUNDED && tests.every((bound) => bound.test([], evaluation));
+  };
+}
+
+/** Merges the candidates of all shards. At least `count` of them are within the radius, unless there are fewer. */
+function nearestOf(batches: readonly Batch[], count: number): { keys: readonly Key[]; radius: number } {
+  const column = <T>(at: number): T[] => batches.flatMap(({ columns }) => columns[at]!.values as T[]);
+  const least = column<number>(1);
+  const radius = new Float64Array(column<number>(2)).sort()[count - 1] ?? UNBOUNDED;
+  return {
+    keys: column<Uint8Array>(0)
+      .filter((_, i) => least[i]! <= radius)
+      .map((key) => keyFromBytes(key)),
+    radius,
+  };
+}
+
+class CountingOperator extends ForwardingOperator {
+  rows = 0;
+
+  override async next(): Promise<Batch | null> {
+    const batch = await this.input.next();
+    this.rows += batch?.length ?? 0;
+    return batch;
+  }
+}
+
+class NearestOperator implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #parts: NearestParts;
+  readonly #propose: Propose;
+  readonly #context: ExecutionContext;
+  #topN: Operator | undefined;
+
+  constructor(output: readonly FieldType[], parts: NearestParts, propose: Propose, context: ExecutionContext) {
+    this.output = output;
+    this.#parts = parts;
+    this.#propose = propose;
+    this.#context = context;
+  }
+
+  open(): void {}
+
+  next(): ValueOrPromise<Batch | null> {
+    return this.#topN === undefined ? this.#search() : this.#topN.next();
+  }
+
+  async #search(): Promise<Batch | null> {
+    const context = this.#context;
+    const needed = this.#parts.neededRows(context);
+    for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= GROWTH_FACTOR) {
+      const hasMore = await this.#propose(context, count);
+      const input = new CountingOperator(this.#parts.input(context));
+      this.#topN = this.#parts.topN(input, context);
+      await this.#topN.open();
+      const first = await this.#topN.next();
+      if (!hasMore || input.rows >= needed) return first;
+      await this.close();
+    }
+  }
+
+  close(): ValueOrPromise<void> {
+    const topN = this.#topN;
+    this.#topN = undefined;
+    return topN?.close();
+  }
+}

@@ -1,0 +1,175 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { packedLiteral } from '../../support/vectors.ts';
+import { type ColumnarServer, startColumnarServer } from '../columnar/columnar-server.ts';
+import { COLUMNS, DIMENSION, INDEX, SearchedTable } from './searched-table.ts';
+
+const ROWS = 5000;
+
+describe('a vector index that was created on an empty table', () => {
+  let server: ColumnarServer;
+  let table: SearchedTable;
+
+  before(async () => {
+    server = await startColumnarServer(undefined, undefined, { shoal_verify_plans: 1 });
+    table = new SearchedTable(await server.connect());
+    await table.run('CREATE DATABASE d', 'USE d', `CREATE TABLE t (${COLUMNS}, ${INDEX})`);
+    await table.untilIndexed();
+    await table.write(0, ROWS);
+    await table.run('CREATE TABLE owner (id INT PRIMARY KEY) SELECT id FROM t WHERE id % 3 = 0');
+    await table.untilIndexed();
+  });
+
+  after(async () => {
+    await server.close();
+    assert.deepEqual([...server.failures, ...server.internalErrors], []);
+  });
+
+  it('has a recall of 0.95 after the table has grown, also under filters', async () => {
+    for (const where of ['', 'WHERE tenant < 20', 'WHERE tenant = 7', "WHERE meta->'$.k' = 1"])
+      await table.assertRecall(where);
+    const [indexed] = await table.values('SELECT ROWS_STABLE_INDEXED FROM information_schema.tiflash_indexes');
+    assert.ok(Number(indexed) >= ROWS - 1024);
+  });
+
+  it('keeps its recall after half of the rows are replaced by vectors of other topics', async () => {
+    const other = new SearchedTable(table.client, 2);
+    await other.write(ROWS / 4, ROWS / 2);
+    await table.assertRecall();
+    await table.untilIndexed();
+    await other.assertRecall();
+  });
+
+  it('has a recall that follows shoal_vector_search_effort', async () => {
+    await table.run('SET shoal_vector_search_effort = 1');
+    assert.ok((await table.recall()) < 1);
+    await table.run('SET shoal_vector_search_effort = 10000');
+    assert.equal(await table.recall(), 1);
+  });
+
+  it('serves subqueries, views, similarities, offsets and joins', async () => {
+    const d = table.distance();
+    await table.run('CREATE VIEW w AS SELECT id, e FROM t', 'SET @q = (SELECT e FROM t WHERE id = 9)');
+    for (const sql of [
+      `SELECT id, ${d} AS d FROM t ORDER BY d, id LIMIT 20, 5`,
+      `SELECT * FROM (SELECT id, tenant, ${d} AS d FROM t ORDER BY d LIMIT 50) s WHERE tenant > 20 ORDER BY d LIMIT 5`,
+      `SELECT * FROM (SELECT id, ${d} AS d FROM t) s WHERE d < 0.9 ORDER BY d LIMIT 5`,
+      `WITH s AS (SELECT id, 1.0 - ${d} AS score FROM t) SELECT id FROM s ORDER BY score DESC LIMIT 5`,
+      `SELECT id FROM w WHERE e IS NOT NULL ORDER BY ${d} LIMIT 5`,
+      `SELECT t.id FROM owner JOIN t USING (id) ORDER BY ${d} LIMIT 5`,
+      `SELECT id FROM t WHERE id IN (SELECT id FROM owner) ORDER BY ${d} LIMIT 5`,
+      'SELECT id FROM t ORDER BY VEC_DISTANCE(@q, e) LIMIT 5',
+      "SELECT id FROM t ORDER BY DISTANCE(e, (SELECT e FROM t WHERE id = 8), 'cosine') LIMIT 5",
+      `SELECT n.id FROM t q, LATERAL (SELECT id FROM t WHERE id <> q.id ORDER BY VEC_COSINE_DISTANCE(e, q.e) LIMIT 1) n
+       WHERE q.id < 5 ORDER BY q.id`,
+    ])
+      assert.equal((await table.check(sql)).length, 5);
+  });
+
+  it('returns all matching rows if there are fewer than the limit', async () => {
+    const d = table.distance();
+    assert.equal((await table.check(`SELECT id FROM t WHERE tenant = 3 ORDER BY ${d} LIMIT 100`)).length, ROWS / 200);
+    await table.check(`SELECT id, ${d} AS d FROM t HAVING d < 0.01 ORDER BY d LIMIT 10`);
+    await table.check(`SELECT id FROM t WHERE 1 - ${d} > 0.99 ORDER BY ${d} LIMIT 10`);
+  });
+
+  it('returns k rows under a filter that rejects all near ones', async () => {
+    const d = table.distance();
+    assert.equal((await table.check(`SELECT id FROM t WHERE ${d} > 1.2 ORDER BY ${d} LIMIT 10`, 2 * ROWS)).length, 10);
+  });
+
+  it('is not used if a hint or the query asks for an exact search', async () => {
+    const d = table.distance();
+    const usesIndex = async (sql: string): Promise<boolean> =>
+      /Vector index search on t using v/.test(String(await table.values(`EXPLAIN FORMAT=TREE ${sql}`)));
+    assert.ok(await usesIndex(`SELECT id FROM t ORDER BY ${d} LIMIT 5`));
+    for (const sql of [
+      `SELECT id FROM t IGNORE INDEX (v) ORDER BY ${d} LIMIT 5`,
+      `SELECT /*+ NO_INDEX(t v) */ id FROM t ORDER BY ${d} LIMIT 5`,
+      `SELECT /*+ READ_FROM_STORAGE(TIKV[t]) */ id FROM t ORDER BY ${d} LIMIT 5`,
+      `SELECT SQL_CALC_FOUND_ROWS id FROM t ORDER BY ${d} LIMIT 5`,
+      `SELECT id FROM t ORDER BY ${d} DESC LIMIT 5`,
+      `SELECT id FROM t ORDER BY ${d} LIMIT 5 FOR UPDATE`,
+      `SELECT id FROM t ORDER BY ${table.distance('VEC_L2_DISTANCE')} LIMIT 5`,
+    ])
+      assert.ok(!(await usesIndex(sql)), sql);
+  });
+
+  for (const level of ['REPEATABLE READ', 'READ COMMITTED']) {
+    it(`sees committed and own writes, and no deleted row, in ${level}`, async () => {
+      const other = new SearchedTable(await server.connect({ database: 'd' }));
+      const vector = packedLiteral(table.nextVector());
+      const sql = `SELECT id FROM t ORDER BY VEC_COSINE_DISTANCE(e, ${vector}), id LIMIT 10`;
+      await table.run(`SET TRANSACTION ISOLATION LEVEL ${level}`, 'BEGIN');
+      const nearest = await table.check(sql);
+      await other.run(`INSERT INTO t (id, e) VALUES (-2, ${vector})`);
+      assert.equal((await other.indexed(sql))[0], -2);
+      await table.run(`DELETE FROM t WHERE id IN (${nearest.join()})`, `INSERT INTO t (id, e) VALUES (-1, ${vector})`);
+      // Own rows that are far away must not fill the places of the deleted ones.
+      await table.write(ROWS, 20);
+      assert.equal((await table.check(sql)).indexOf(-1), level === 'READ COMMITTED' ? 1 : 0);
+      assert.ok(!(await other.indexed(sql)).includes(-1));
+      await table.run('COMMIT', 'DELETE FROM t WHERE id < 0');
+      assert.deepEqual(
+        (await table.check(sql)).filter((id) => nearest.includes(id) || Number(id) < 0),
+        [],
+      );
+    });
+  }
+
+  it('serves prepared statements and stored programs', async () => {
+    const vector = packedLiteral(table.nextVector());
+    await table.run(
+      `CREATE FUNCTION nearest(q VECTOR(${DIMENSION})) RETURNS INT READS SQL DATA
+       RETURN (SELECT id FROM t ORDER BY VEC_COSINE_DISTANCE(e, q) LIMIT 1)`,
+      "PREPARE s FROM 'SELECT id FROM t ORDER BY VEC_COSINE_DISTANCE(e, ?) LIMIT ?'",
+      `SET @q = ${vector}, @k = 1`,
+    );
+    const { queries } = server.sql.columnar!;
+    const before = queries.queries;
+    assert.deepEqual(await table.values('SELECT nearest(@q)'), await table.values('EXECUTE s USING @q, @k'));
+    assert.equal(queries.queries, before + 2);
+  });
+
+  it('is searched and listed only by accounts with privileges on its table', async () => {
+    await table.run('CREATE USER reader', 'GRANT SELECT ON d.owner TO reader');
+    const reader = new SearchedTable(await server.connect({ user: 'reader', database: 'd' }));
+    const sql = `SELECT id FROM t ORDER BY ${table.distance()} LIMIT 3`;
+    assert.deepEqual(await reader.values('SELECT * FROM information_schema.tiflash_indexes'), []);
+    await table.run('GRANT SELECT (id) ON d.t TO reader');
+    await assert.rejects(reader.values(sql), { errno: 1143 });
+    await table.run('GRANT SELECT (e) ON d.t TO reader');
+    assert.equal((await reader.values(sql)).length, 3);
+    await assert.rejects(reader.run('CREATE VECTOR INDEX w ON t (e)'), { errno: 1142 });
+  });
+
+  it('treats NULL, zero and invalid vectors as an exact search does', async () => {
+    const zero = packedLiteral(new Float32Array(DIMENSION));
+    await table.run(`INSERT INTO t (id, e) VALUES (-2, NULL), (-1, ${zero})`);
+    for (const rowsAfter of [0, 1100]) {
+      await table.write(ROWS, rowsAfter);
+      await table.untilIndexed();
+      const d = table.distance();
+      assert.deepEqual((await table.check(`SELECT id FROM t ORDER BY ${d}, id LIMIT 5`)).slice(0, 2), [-2, -1]);
+      await table.check(`SELECT id FROM t WHERE e IS NOT NULL ORDER BY ${d} LIMIT 5`);
+      await table.check(`SELECT id FROM t WHERE id + 0 < 3 ORDER BY -${d} DESC, id LIMIT 4`);
+    }
+    const search = (query: string): Promise<unknown[]> =>
+      table.values(`SELECT id FROM t ORDER BY VEC_COSINE_DISTANCE(e, ${query}), id LIMIT 1`);
+    assert.deepEqual([await search(zero), await search('NULL')], [[-2], [-2]]);
+    await assert.rejects(search("'[1,2]'"), /different dimensions: 24 and 2/);
+  });
+
+  it('follows schema changes and FLASHBACK', async () => {
+    for (const statements of [
+      ['ALTER TABLE t ADD note INT DEFAULT 1 FIRST, ADD VECTOR INDEX l2 (e)'],
+      ['ALTER TABLE t DROP INDEX v', 'ALTER TABLE t PARTITION BY HASH (id) PARTITIONS 3'],
+      ['DROP TABLE t', 'FLASHBACK TABLE t', 'ANALYZE TABLE t', 'ADMIN CHECK TABLE t'],
+    ]) {
+      await table.run(...statements);
+      await table.untilIndexed();
+      await table.check(`SELECT id FROM t WHERE note = 1 ORDER BY ${table.distance('VEC_L2_DISTANCE')} LIMIT 5`);
+    }
+    await table.check(`SELECT id FROM t PARTITION (p1) ORDER BY ${table.distance('VEC_L2_DISTANCE')} LIMIT 5`);
+  });
+});
