@@ -35,6 +35,7 @@ import { runTimestampsBench } from './timestamps/main.ts';
 import { runCh } from './tpcc/ch.ts';
 import { runTpcc } from './tpcc/main.ts';
 import { runTpch } from './tpch/main.ts';
+import { runVectors } from './vectors/main.ts';
 
 const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<number>>> = {
   apps: runApps,
@@ -71,6 +72,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   tpcc: runTpcc,
   tpcds: (argv) => runAnalytics(tpcds, argv),
   tpch: runTpch,
+  vectors: runVectors,
 };
 
 const [name = '', ...argv] = process.argv.slice(2);

@@ -1,0 +1,136 @@
+/**
+ * `npm run bench -- vectors [--data wordnet|synthetic] [--only shoal|pgvector] [--data-dir PATH] [--seconds 3] [--json]`
+ *
+ * Compares the server CPU time of a vector index with that of pgvector's HNSW, for the build and for queries over the wire.
+ * Each side starts at its default search setting, which is raised until recall@10 reaches 0.95. `--data-dir` keeps the
+ * tables, their indexes and the costs of the builds for later runs.
+ */
+
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { cpuMicros } from '../oltp/cpu-time.ts';
+import { BUCKETS, DATA_SETS, type DataSet, NEIGHBORS, openDataSet, type Query, queriesOf } from './data.ts';
+import { startPgvector } from './pgvector.ts';
+import { startShoal } from './shoal.ts';
+import type { Side } from './side.ts';
+
+const SIDES = { shoal: startShoal, pgvector: startPgvector };
+const KEPT_BUCKETS = [1000, 100, 5];
+const MIN_RECALL = 0.95;
+
+interface Measurement {
+  readonly data: string;
+  readonly side: string;
+  readonly step: string;
+  readonly cpuMs: number;
+  readonly recall?: number;
+  readonly setting?: number;
+}
+
+/** Returns the value in a JSON file, which is computed if the file does not exist. */
+async function kept<T>(file: string, compute: () => T | Promise<T>): Promise<T> {
+  if (!existsSync(file)) writeFileSync(file, JSON.stringify(await compute()));
+  return JSON.parse(readFileSync(file, 'utf8')) as T;
+}
+
+function cpuMsOf({ processId }: Side): number {
+  return (cpuMicros(processId) ?? Number.NaN) / 1000;
+}
+
+async function recallOf(side: Side, queries: readonly Query[]): Promise<number> {
+  let found = 0;
+  for (const query of queries)
+    found += (await side.run(side.searchText(query))).filter((id) => query.nearest.includes(Number(id))).length;
+  return found / (queries.length * NEIGHBORS);
+}
+
+/** Repeats the queries until the server has worked for `seconds`, and returns its CPU time for one. */
+async function cpuPerQuery(side: Side, queries: readonly Query[], seconds: number): Promise<number> {
+  const startMs = cpuMsOf(side);
+  for (let passes = 1; ; passes++) {
+    await recallOf(side, queries);
+    const usedMs = cpuMsOf(side) - startMs;
+    if (!(usedMs < 1000 * seconds)) return Number((usedMs / passes / queries.length).toFixed(2));
+  }
+}
+
+async function* measure(
+  name: keyof typeof SIDES,
+  data: DataSet,
+  root: string,
+  seconds: number,
+): AsyncGenerator<Measurement> {
+  const directory = join(root, `${data.name}-${name}`);
+  const buildFile = `${directory}.json`;
+  if (!existsSync(buildFile)) rmSync(directory, { recursive: true, force: true });
+  mkdirSync(directory, { recursive: true });
+  const side = await SIDES[name](directory);
+  try {
+    const buildMs = await kept(buildFile, async () => {
+      await side.load(data);
+      const startMs = cpuMsOf(side);
+      await side.buildIndex();
+      return cpuMsOf(side) - startMs;
+    });
+    yield { data: data.name, side: name, step: 'build', cpuMs: buildMs };
+    for (const buckets of KEPT_BUCKETS) {
+      const queries = await kept(join(root, `${data.name}-queries-${buckets}.json`), () => queriesOf(data, buckets));
+      let reached = { recall: 0, setting: 0 };
+      for (const setting of side.setting.values) {
+        await side.run(`SET ${side.setting.name} = ${setting}`);
+        reached = { recall: await recallOf(side, queries), setting };
+        if (reached.recall >= MIN_RECALL) break;
+      }
+      // The first run warms up the caches and the JIT compiler.
+      await cpuPerQuery(side, queries, seconds);
+      const cpuMs = await cpuPerQuery(side, queries, seconds);
+      yield { data: data.name, side: name, step: `query, ${(100 * buckets) / BUCKETS}% match`, cpuMs, ...reached };
+    }
+  } finally {
+    await side.stop();
+  }
+}
+
+function chosen<Name extends string>(all: Readonly<Record<Name, unknown>>, name: string | undefined): Name[] {
+  const names = (Object.keys(all) as Name[]).filter((each) => each === (name ?? each));
+  if (names.length === 0) throw new Error(`${name} is not one of ${Object.keys(all).join(', ')}`);
+  return names;
+}
+
+export async function runVectors(argv: readonly string[]): Promise<number> {
+  const { values } = parseArgs({
+    args: [...argv],
+    options: {
+      data: { type: 'string' },
+      only: { type: 'string' },
+      'data-dir': { type: 'string' },
+      seconds: { type: 'string', default: '3' },
+      json: { type: 'boolean' },
+    },
+  });
+  const isTemporary = values['data-dir'] === undefined;
+  const root = resolve(values['data-dir'] ?? mkdtempSync(join(tmpdir(), 'shoal-vectors-')));
+  // PostgreSQL may run under another account.
+  if (isTemporary) chmodSync(root, 0o755);
+  const results: Measurement[] = [];
+  try {
+    for (const name of chosen(DATA_SETS, values.data)) {
+      const data = await openDataSet(name);
+      for (const side of chosen(SIDES, values.only))
+        for await (const result of measure(side, data, root, Number(values.seconds))) results.push(result);
+    }
+  } finally {
+    if (isTemporary) rmSync(root, { recursive: true });
+  }
+  const compared = results.map((result) => {
+    const peer = results.find(
+      ({ data, side, step }) => side === 'pgvector' && data === result.data && step === result.step,
+    );
+    return { ...result, ...(peer && { ratio: Number((result.cpuMs / peer.cpuMs).toFixed(2)) }) };
+  });
+  if (values.json === true) console.log(JSON.stringify(compared));
+  else console.table(compared);
+  return results.some(({ side, recall = 1 }) => side === 'shoal' && recall < MIN_RECALL) ? 1 : 0;
+}
