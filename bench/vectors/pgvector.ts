@@ -25,7 +25,7 @@ const SETTINGS = [
   'jit=off',
   'hnsw.iterative_scan=relaxed_order',
 ];
-/** PostgreSQL refuses to run as root. This account must then be able to read CONDA_CACHE and the data directory. */
+/** PostgreSQL refuses to run as root. It then uses this account, which cannot read the home directory. */
 const NOBODY = 65_534;
 const END_OF_RESULT = 'end-of-result';
 
@@ -42,9 +42,9 @@ function copyData({ rows, dimension, vectorAt }: DataSet): Buffer {
 }
 
 export async function startPgvector(directory: string): Promise<Side> {
-  const programs = join(condaFolder(['postgresql=18', 'pgvector=0.8.1']), 'bin');
   const data = join(directory, 'data');
   const account = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined;
+  const programs = join(condaFolder(['postgresql=18', 'pgvector=0.8.1'], account && '/var/cache'), 'bin');
   if (account !== undefined) chownSync(directory, NOBODY, NOBODY);
   const control = (...args: string[]): unknown =>
     execFileSync(join(programs, 'pg_ctl'), ['-D', data, ...args], { ...account, cwd: directory });

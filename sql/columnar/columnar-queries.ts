@@ -10,6 +10,7 @@ import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import type { TableRows } from '../offload/plan-weight.ts';
 import { type Execution, relayOf } from '../offload/relay.ts';
+import type { NearestSearch } from '../planning/plan/physical-plan.ts';
 import { readEngines } from '../planning/plan/read-engines.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { PlanOffload } from '../session/state/plan-offload.ts';
@@ -76,7 +77,7 @@ export class ColumnarQueries implements PlanOffload {
   }
 
   async searchVectors(
-    request: VectorSearchRequest,
+    request: VectorSearchRequest<NearestSearch['search']>,
     run: StatementRun,
     session: RunningSession,
   ): Promise<readonly Batch[] | undefined> {

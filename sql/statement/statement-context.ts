@@ -15,7 +15,6 @@ import type {
   TypedValue,
 } from '../../engine/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
-import type { NearestSearch } from '../planning/plan/physical-plan.ts';
 import type { ChangeMetadata } from './binlog-metadata.ts';
 import type { InnerStatements } from './inner-statements.ts';
 import type { ProgramInfo } from './program-info.ts';
@@ -97,8 +96,9 @@ export interface SplitView {
   readonly writtenKeys: readonly Key[];
 }
 
-export interface VectorSearchRequest {
-  readonly search: NearestSearch['search'];
+/** `Plan` belongs to the planner, and sessions only pass it on. */
+export interface VectorSearchRequest<Plan = object> {
+  readonly search: Plan;
   readonly parameters: readonly Datum[];
   readonly ts: Ts;
 }

@@ -10,8 +10,8 @@ const INSTALL = `folder=$1; shift
 [ -e "$folder/.installed" ] || { rm -rf "$folder" && micromamba create -y -q -p "$folder" -c conda-forge "$@" && touch "$folder/.installed"; }`;
 
 /** Returns the folder in which the packages are installed. Throws if they cannot be fetched. */
-export function condaFolder(packages: readonly string[]): string {
-  const cache = process.env['CONDA_CACHE'] ?? join(homedir(), '.cache', 'shoal-conda');
+export function condaFolder(packages: readonly string[], parent = join(homedir(), '.cache')): string {
+  const cache = process.env['CONDA_CACHE'] ?? join(parent, 'shoal-conda');
   const folder = join(cache, packages.join('-').replaceAll('=', '-'));
   if (existsSync(join(folder, '.installed'))) return folder;
   const wanted = packages.join(', ');

@@ -16,6 +16,7 @@ import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { SPATIAL_INDEX_FORMAT } from '../../engine/index.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
+import { VECTOR_INDEX_FORMAT } from '../../sql/columnar/storage/vector-index/index-format.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/manifest.ts';
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/schema/catalog/binlog-records.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/schema/catalog/xa-records.ts';
@@ -55,6 +56,7 @@ const FORMATS = {
   'Order records on TiKV': ORDER_RECORD_FORMAT,
   'Replication channels': REPLICATION_CHANNELS,
   'Node record': NODE_RECORD,
+  'Vector index files': VECTOR_INDEX_FORMAT,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -13,6 +13,7 @@ export interface GatedFeature {
 }
 
 export const GATED_FEATURES: readonly GatedFeature[] = [
+  { name: 'vectors', columns: 'e VECTOR(3), VECTOR INDEX (e)', shown: /VECTOR INDEX/, refusal: { errno: 1235 } },
   {
     name: 'multi-valued indexes',
     columns: 'j JSON, KEY ((CAST(j AS SIGNED ARRAY)))',

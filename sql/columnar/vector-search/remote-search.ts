@@ -9,7 +9,7 @@ import { RelayedQuery } from '../../offload/relayed-query.ts';
 import { imageOf } from '../../offload/session-image.ts';
 import type { PortableQuery, Task } from '../../offload/task.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
-import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { drain } from '../../session/state/result-delivery.ts';
 import type { RunningSession, StatementRun } from '../../session/state/statement-run.ts';
 import type { VectorSearchRequest } from '../../statement/statement-context.ts';
@@ -32,7 +32,7 @@ function packSearch(plan: PhysicalScan): Buffer {
 /** Returns the candidates of all shards, or undefined if the replicas cannot serve the search. */
 export async function searchReplicas(
   route: ColumnarRoute,
-  { search, parameters, ts }: VectorSearchRequest,
+  { search, parameters, ts }: VectorSearchRequest<NearestSearch['search']>,
   run: StatementRun,
   session: RunningSession,
 ): Promise<readonly Batch[] | undefined> {

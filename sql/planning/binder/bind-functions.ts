@@ -9,6 +9,9 @@ import {
   type FieldType,
   fieldTypes,
   findCollation,
+  INDEX_FUNCTIONS,
+  isVectorFunction,
+  isVectorIndex,
   type JsonNode,
   type JsonResponse,
   parseJsonText,
@@ -24,10 +27,10 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { textForBytes } from '../../statement/literal-collation.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
-import { bindMatch } from './bind-match.ts';
+import { bindMatch, columnNamed } from './bind-match.ts';
 import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
-import { bindVectorCall } from './bind-vector-call.ts';
 import { checkedCollation, collationForCharset } from './column-type.ts';
+import { tableOfOrigin } from './result-columns.ts';
 import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
 import { isStoredCall } from './stored-calls.ts';
 
@@ -238,6 +241,41 @@ function defaultOf(value: ast.Expression, returning: FieldType | undefined): Jso
   if (literal.kind === 'integer' || literal.kind === 'decimal') return Decimal.parse(`${sign}${literal.text}`) ?? null;
   if (literal.kind === 'null') return null;
   throw sqlErrors.notSupportedYet('a JSON_VALUE default that is not a literal');
+}
+
+/* ------------------------------------------------------------------ vectors */
+
+const METRIC_POSITION = 2;
+
+/**
+ * Returns undefined for any other function. Vector literals do not affect the result type, so they stay parameters, and
+ * all searches of one form share a cached plan.
+ */
+function bindVectorCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression | undefined {
+  if (node.schema !== undefined || !isVectorFunction(node.name)) return undefined;
+  if (isStoredCall(node) && !isDistanceWithoutStoredFunction(binder, node)) return undefined;
+  const args = node.args.map((arg, i) => (i === METRIC_POSITION ? fixed(binder) : binder).bind(arg));
+  return binder.call(node.name === 'vec_distance' ? indexedFunction(binder, node) : node.name, args);
+}
+
+/** Returns the distance function of the arguments' vector index, or the call's own name unless there is exactly one. */
+function indexedFunction(binder: ExpressionBinder, { name, args }: ast.FunctionCall): string {
+  const functions = args.flatMap((arg) => {
+    const named = arg.kind === 'column' ? columnNamed(binder, arg)?.origin : undefined;
+    const origin = named?.stored ?? named;
+    const table = origin && tableOfOrigin(binder.context.environment, origin);
+    return (table?.indexes ?? [])
+      .filter(isVectorIndex)
+      .filter(({ columns }) => table?.columns[columns[0]!.columnOffset]?.name === origin?.column)
+      .map(({ metric }) => INDEX_FUNCTIONS[metric]);
+  });
+  return new Set(functions).size === 1 ? functions[0]! : name;
+}
+
+/** Lets DISTANCE report an unknown metric, instead of a missing function. */
+function isDistanceWithoutStoredFunction({ context }: ExpressionBinder, { name, args }: ast.FunctionCall): boolean {
+  const { catalog, currentDatabase } = context.environment;
+  return args.length === METRIC_POSITION + 1 && catalog.program('function', currentDatabase ?? '', name) === undefined;
 }
 
 /* ------------------------------------------------------------------ variables */
