@@ -204,6 +204,7 @@ export const MORE = [
   { ...ecosystem('cdc'), name: 'cdc-all', minutes: 30 },
   { ...ecosystem('cdc', '--source', 'nodes'), name: 'cdc-nodes', minutes: 40, alone: true },
   ecosystem('sources'),
+  ecosystem('vectors'),
   { ...ecosystem('sources', '--cluster', '--source', 'mysql8'), name: 'sources-cluster' },
   { ...ecosystem('cdc', 'mysql-gtid', 'debezium', '--source', 'tikv-only'), name: 'cdc-tikv-only' },
   ...['tikv', 'tikv-pd', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) => ecosystem(name)),

@@ -11,6 +11,7 @@
  * - `migrate`: moving in from a running MySQL, and back
  * - `copies`: replicas, restores and migrations of random schemas
  * - `flight`: Arrow Flight SQL clients
+ * - `vectors`: the vector stores for TiDB
  * - `s3`: backups to an object store
  * - `tpch`, `tpcds`: the results of analytical queries compared with DuckDB
  * - `haproxy`: gateways behind a load balancer
@@ -42,6 +43,7 @@ import { runSources } from './sources/run-sources.ts';
 import { runDrivers } from './tikv-pd/run-drivers.ts';
 import { runTpcds } from './tpcds/run-tpcds.ts';
 import { runTpch } from './tpch/run-tpch.ts';
+import { runVectors } from './vectors/run-vectors.ts';
 
 const sources = join(import.meta.dirname, '..', '..', '..', 'test', 'ecosystem');
 /** A suite that hangs is ended after this time. */
@@ -104,6 +106,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   migrate: runMigrate,
   copies: runCopies,
   flight: runFlight,
+  vectors: runVectors,
   s3: runS3,
   tpcds: runTpcds,
   tpch: runTpch,

@@ -46,3 +46,10 @@ export async function untilIndexed(
     await delay(pollMs);
   }
 }
+
+/** Converts the result of SHOW CREATE TABLE to what a MySQL replica shows for the same table. */
+export function withVectorsAsBlobs(definition: string): string {
+  return definition
+    .replace(/` vector(\(\d+\))?( DEFAULT NULL)?/g, '` longblob')
+    .replace(/VECTOR INDEX (`\w+`) \(\(\w+\((`\w+`)\)\)\)/g, 'KEY $1 ($2(1))');
+}

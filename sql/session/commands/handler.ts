@@ -61,7 +61,8 @@ function indexOf(table: TableInfo, alias: string, { index }: HandlerRead): Index
   if (index === undefined) return undefined;
   const wanted = index.name.toLowerCase();
   const found = table.indexes.find(
-    ({ name, state, kind }) => state === 'public' && kind !== 'array' && name.toLowerCase() === wanted,
+    ({ name, state, kind }) =>
+      state === 'public' && kind !== 'array' && kind !== 'vector' && name.toLowerCase() === wanted,
   );
   if (found === undefined) throw sqlErrors.keyDoesNotExist(index.name, alias);
   return found;

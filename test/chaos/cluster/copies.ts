@@ -3,7 +3,9 @@
  * the row store or fail, regardless of kills, partitions, splits and DDL.
  */
 
+import { SeededRandom } from '../../../base/index.ts';
 import { type ChaosClient, type Outcome, type Query, WrongResult } from './client.ts';
+import { auditVectors, changeAndSearchVectors, createVectors } from './vectors.ts';
 
 const TABLES = ['bank.account', 'bank.ledger'];
 const QUERIES = [
@@ -16,13 +18,16 @@ const SNAPSHOT = 'START TRANSACTION WITH CONSISTENT SNAPSHOT';
 
 export class Copies {
   comparisons = 0;
+  readonly #random = new SeededRandom(2);
 
   async create(query: Query): Promise<void> {
     for (const table of TABLES) await query(`ALTER TABLE ${table} SET TIFLASH REPLICA 1`);
+    await createVectors(query);
   }
 
   /** If the columnar replicas are unavailable or lagging, the statement and its transaction fail. */
   step(client: ChaosClient): Promise<Outcome> {
+    if (this.#random.below(2) === 0) return changeAndSearchVectors(client, this.#random);
     return client.transaction(SNAPSHOT, (query) => this.#readBoth(query));
   }
 
@@ -30,6 +35,7 @@ export class Copies {
   async compare(query: Query): Promise<void> {
     await query(SNAPSHOT);
     await this.#readBoth(query);
+    await auditVectors(query, this.#random);
   }
 
   async #readBoth(query: Query): Promise<void> {

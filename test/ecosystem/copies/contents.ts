@@ -29,7 +29,7 @@ function exactValue({ Field: name, Type: type }: RowDataPacket): string {
   const column = mysql.escapeId(name);
   if (/^(float|double)/.test(type)) return `${column} + 0e0`;
   if (type.startsWith('timestamp')) return `UNIX_TIMESTAMP(${column})`;
-  return /^bit|binary|blob|geometry/.test(type) ? `HEX(${column})` : column;
+  return /^bit|binary|blob|geometry|vector/.test(type) ? `HEX(${column})` : column;
 }
 
 /** The queries name invisible columns too. */

@@ -1,6 +1,7 @@
 /** The workloads that share one source and one set of copies, and the faults that were found in them. */
 
 import type { Connection } from 'mysql2/promise';
+import { withVectorsAsBlobs } from '../../support/vectors.ts';
 import { compare, type Portrait } from '../dumps/portrait.ts';
 import { connect } from '../replica/attached-replica.ts';
 import { checkIndexes, contentQueries, readContents } from './contents.ts';
@@ -80,7 +81,9 @@ export class Round {
       const { database } = workload.schema;
       const expected = this.#expected.get(workload);
       if (expected === undefined) throw new Error('the source could not be read');
-      compare(expected, await readContents(connection, expected.keys()));
+      const shown =
+        kind === 'Shoal' ? expected : new Map([...expected].map(([sql, text]) => [sql, withVectorsAsBlobs(text)]));
+      compare(shown, await readContents(connection, expected.keys()));
       if (kind === 'Shoal') await checkIndexes(connection, database);
     });
   }

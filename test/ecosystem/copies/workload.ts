@@ -1,12 +1,14 @@
 /** Runs the random statements of one seed on a source. Whatever the source accepts, its copies must reproduce. */
 
 import type { Connection } from 'mysql2/promise';
+import { Choices } from '../../fuzz/choices.ts';
 import { drawCollation, setStatement } from '../../fuzz/conditions.ts';
 import { connect } from '../replica/attached-replica.ts';
 import { attempt } from '../replica/random-changes.ts';
 import { drawRowChanges, intoValues, linkRows } from './row-changes.ts';
 import { RandomSchema, type Step } from './schema.ts';
 import { drawSchemaChange } from './schema-changes.ts';
+import { drawVectorChanges, drawVectorTable } from './vectors.ts';
 
 const FIRST_ROWS = 12;
 const MAX_REFUSED_TABLES = 50;
@@ -67,13 +69,21 @@ export class Workload {
           ...references.map(({ table, column }) => linkRows(schema, table, column)),
         ]);
         await this.#change(connection, STEPS_BEFORE_SNAPSHOT);
+        await this.#runVectors(connection, drawVectorTable);
       },
     );
   }
 
   /** Runs the part that reaches a restore or a migration through the binlog. */
   finish(port: number): Promise<void> {
-    return this.#inSession(port, [], (connection) => this.#change(connection, STEPS_AFTER_SNAPSHOT));
+    return this.#inSession(port, [], async (connection) => {
+      await this.#runVectors(connection, drawVectorChanges);
+      await this.#change(connection, STEPS_AFTER_SNAPSHOT);
+    });
+  }
+
+  async #runVectors(connection: Connection, draw: (choices: Choices) => readonly string[]): Promise<void> {
+    if (this.#source === 'Shoal' && this.seed % 2 === 0) await this.#run(connection, draw(new Choices(this.seed)));
   }
 
   async #inSession(

@@ -3,6 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlServer, type MySqlSettings, startMySql } from '../../support/mysql-server.ts';
+import { withVectorsAsBlobs } from '../../support/vectors.ts';
 import { skipWhatWas } from '../cdc/mysql-replica.ts';
 
 const OPTIONS = [
@@ -32,7 +33,7 @@ const SOURCE_CLAUSES =
 /** Returns the rows as lines of bytes, sorted. */
 async function linesOf(connection: Connection, sql: string): Promise<string[]> {
   const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('latin1') });
-  return (rows as unknown[]).map((row) => JSON.stringify(row).replace(SOURCE_CLAUSES, '')).sort();
+  return (rows as unknown[]).map((row) => withVectorsAsBlobs(JSON.stringify(row)).replace(SOURCE_CLAUSES, '')).sort();
 }
 
 export function catalogQueries(database: string): readonly string[] {
@@ -115,6 +116,9 @@ export class AttachedReplica {
       for (const { name } of tables) {
         const table = `${mysql.escapeId(database)}.${mysql.escapeId(name)}`;
         await this.#compare(`SHOW CREATE TABLE ${table}`);
+        const [columns] = await this.#source.query<RowDataPacket[]>(`SHOW COLUMNS FROM ${table}`);
+        if (columns.some(({ Type }) => /^vector/.test(Type)))
+          await this.#source.query("SET shoal_vector_format = 'BINARY'");
         await this.#compare(`SELECT * FROM ${table}`);
       }
     }

@@ -160,6 +160,8 @@ export class ReplicaPair {
     const names = await linesOf(this.source, tables);
     assert.notDeepEqual(names, []);
     assert.deepEqual(await linesOf(replica, tables), names);
+    const vectors = `SELECT 1 FROM information_schema.columns WHERE table_schema = '${database}' AND data_type = 'vector'`;
+    if ((await linesOf(replica, vectors)).length > 0) await replica.query("SET shoal_vector_format = 'BINARY'");
     for (const line of names) {
       const rows = `SELECT * FROM ${database}.\`${JSON.parse(line)[0]}\``;
       const [expected, found] = [await linesOf(this.source, rows), await linesOf(replica, rows)];

@@ -11,10 +11,13 @@ import { type Piece, print, shrink } from '../piece.ts';
 import type { Table } from '../tables.ts';
 import { drawDefinition, drawTable, insertRows, isTimestamp, type Layout, type LogicalTable } from './schema.ts';
 import type { Variant, Variants } from './variants.ts';
+import { VectorWorkload } from './vectors.ts';
 import { type Statement, Workload } from './workload.ts';
 
 const STATEMENTS_PER_ROUND = 150;
 const STATEMENTS_PER_VARIANT = 3;
+const ROUNDS_PER_VECTOR_TABLE = 4;
+const VECTOR_STEPS = 10;
 /** Times are converted to datetimes with the current date, which must not change between two variants. */
 const NOW_SECONDS = 1_750_000_000;
 /** Internal errors, and complaints about names and grouping, which the generators get right. */
@@ -59,6 +62,26 @@ export class Equivalence {
       if (statement.table !== undefined && !(await this.#compareTable(variant, statement.table, statement.sql))) break;
     }
     for (const { name } of tables) await this.#require(this.#twins[0], `ADMIN CHECK TABLE ${name}`);
+    if (round % ROUNDS_PER_VECTOR_TABLE === 1) await this.#compareVectors(choices);
+  }
+
+  async #compareVectors(choices: Choices): Promise<void> {
+    const workload = new VectorWorkload(choices);
+    const setUp = workload.setUp(true);
+    this.#setUp = setUp.slice(0, 1);
+    await this.#require(this.#reference, ...workload.setUp(false));
+    await this.#require(this.#twins[0], ...setUp);
+    // A vector index needs both engines.
+    const [, ...searchers] = this.#twins;
+    for (const twin of searchers)
+      await this.#require(twin, 'SET tidb_isolation_read_engines = DEFAULT, shoal_vector_search_effort = 10000');
+    for (let step = 0; step < VECTOR_STEPS; step++) {
+      const variant = choices.of(this.#twins);
+      if (choices.once(2)) await this.#require(variant, 'BEGIN');
+      for (const statement of workload.next()) await this.#compare(variant, statement);
+      await this.#require(variant, 'COMMIT');
+    }
+    for (const twin of searchers) await this.#require(twin, "SET tidb_isolation_read_engines = 'tikv'");
   }
 
   async #createDatabases(

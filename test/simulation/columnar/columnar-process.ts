@@ -56,9 +56,9 @@ export class ColumnarProcess {
   }
 
   boot(): void {
-    const { clock, disk } = this.host.machine;
+    const { clock, disk, timers } = this.host.machine;
     this.host.started();
-    const env = { clock, disk };
+    const env = { clock, disk, timers };
     const sizes = { limitBytes: LIMIT_BYTES, cacheBytes: CACHE_BYTES, blockRows: BLOCK_ROWS, saveMs: SAVE_MS };
     this.#copies = new ReplicaStore({ env, directory: DIRECTORY, ...sizes });
     this.#follow(true);

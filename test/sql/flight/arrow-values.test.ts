@@ -3,7 +3,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as arrow from 'apache-arrow';
-import { DateTime, type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
+import {
+  DateTime,
+  type Datum,
+  Decimal,
+  type FieldType,
+  fieldTypes,
+  parseVector,
+  vectorType,
+} from '../../../engine/index.ts';
 import { type ArrowMessage, BatchWriter, openingMessage } from '../../../sql/protocol/flight/arrow-messages.ts';
 import { parameterRows, readArrow } from '../../../sql/protocol/flight/arrow-parameters.ts';
 
@@ -50,4 +58,15 @@ it('invalid dates become NULL in Arrow', async () => {
 
 it('ENUM values become Arrow strings', async () => {
   assert.deepEqual(await thereAndBack(fieldTypes.enum(['x', 'y']), [2, null, 1]), ['y', null, 'x']);
+});
+
+it('a VECTOR becomes a list of floats, which arrives as the text of a vector', async () => {
+  const texts = ['[1,-2.5]', null, '[]', '[3]'];
+  assert.deepEqual(
+    await thereAndBack(
+      vectorType(),
+      texts.map((text) => text && parseVector(text)),
+    ),
+    texts,
+  );
 });

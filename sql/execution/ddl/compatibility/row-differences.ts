@@ -34,7 +34,10 @@ export function fillsRowsDifferently({ statement }: DdlContext, before: TableInf
   const isQuotient = ({ default: given }: ColumnInfo): boolean =>
     dividesOtherwise && given.kind === 'expression' && given.text.includes('/');
   const isAddedDifferently = (column: ColumnInfo): boolean =>
-    hasUnsafeDefault(column) || isQuotient(column) || (column.declaredType !== undefined && !column.type.nullable);
+    hasUnsafeDefault(column) ||
+    isQuotient(column) ||
+    (column.type.vector !== undefined && hasExpressionDefault(column)) ||
+    (column.declaredType !== undefined && !column.type.nullable);
   const isChangedDifferently = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean => {
     // A replica computes generated columns itself, whatever row events say.
     if (column.generated !== undefined) return false;

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Shoal, Snapshot } from '../../embedded/index.ts';
+
+test('the library takes typed arrays and text as vectors, and returns typed arrays', async () => {
+  await using db = await Shoal.create();
+  await db.run('CREATE TABLE t (e VECTOR(2))');
+  await db.query('INSERT INTO t VALUES (?), (?)', [Float32Array.of(9, 0.1, 2).subarray(1), '[3, 4]']);
+  const { rows, fields } = await db.query('SELECT e FROM t ORDER BY VEC_L2_DISTANCE(e, ?)', [Float32Array.of(3, 3)]);
+  assert.deepEqual(rows, [{ e: Float32Array.of(3, 4) }, { e: Float32Array.of(0.1, 2) }]);
+  assert.equal(fields[0]?.type, 'vector');
+});
+
+test('a VECTOR column of version 0.12.0 keeps its bytes until it is converted', async () => {
+  const file = join(import.meta.dirname, '..', '..', '..', 'test', 'embedded', 'vectors-0.12.0.snapshot');
+  await using db = await Shoal.create({ from: await Snapshot.load(file) });
+  const values = async (): Promise<unknown[]> => (await db.query('SELECT e FROM t ORDER BY id')).rows.map(({ e }) => e);
+  const packed = Buffer.from(Float32Array.of(1, 2, 3).buffer);
+  await db.query('REPLACE INTO t VALUES (1, ?)', [packed]);
+  await assert.rejects(db.run('ALTER TABLE t MODIFY e VECTOR(3)'), /5 bytes .* at row 3/);
+  assert.deepEqual(await values(), [packed, Buffer.from('[4, 5, 6]'), Buffer.from('hello')]);
+  await db.run('DELETE FROM t WHERE id = 3');
+  await db.run('ALTER TABLE t MODIFY e VECTOR(3)');
+  assert.deepEqual(await values(), [Float32Array.of(1, 2, 3), Float32Array.of(4, 5, 6)]);
+});
