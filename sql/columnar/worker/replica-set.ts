@@ -70,6 +70,7 @@ export class ReplicaSet {
   readonly #resuming = new Map<number, Promise<Buffer>>();
   readonly #options: ReplicaSetOptions;
   readonly #context: ReplicaContext;
+  #nextCompactionMs = Number.NEGATIVE_INFINITY;
   readonly #indexBuilder: IndexBuilder;
 
   constructor(options: ReplicaSetOptions) {
@@ -219,11 +220,20 @@ export class ReplicaSet {
       table.change(shard === undefined ? decodeChanges(rest) : changesIn(shard, decodeChanges(rest), hasIntegerKeys));
     } else {
       table.resolve(rest.readBigUInt64LE(0) as Ts);
-      table.compact();
+      this.#compact(replica);
       replica.saveIfDue();
     }
     this.memory.balance(replica);
     this.#indexBuilder.check(replica);
+  }
+
+  /** A step of compaction cannot yield, so queries get the thread for as long again before the next one. */
+  #compact({ table }: Replica): void {
+    const { clock } = this.#options.env;
+    const startMs = clock.monotonicMs();
+    if (startMs < this.#nextCompactionMs || !table.compact()) return;
+    const endMs = clock.monotonicMs();
+    this.#nextCompactionMs = endMs + (endMs - startMs);
   }
 
   #drop(number: number, keepsFiles: boolean): void {

@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { MemoryDisk } from '../../../base/index.ts';
 import { fieldTypes, Json } from '../../../engine/index.ts';
 import type { ReplicaCommand } from '../../../sql/columnar/replica-frames.ts';
+import { ColumnTable } from '../../../sql/columnar/storage/column-table.ts';
 import { pack } from '../../../sql/offload/packing.ts';
 import { encodePairs } from '../../../sql/offload/pairs.ts';
 import { DIRECTORY, FedReplica } from './fed-replicas.ts';
@@ -96,4 +97,20 @@ test('a replica of version 0.12.0 is resumed, and compaction converts its JSON d
   await fed.replicas.idle();
   assert.deepEqual(kinds(), ['texts']);
   fed.check();
+});
+
+test('after a step of compaction, the next one waits for as long as that step took', async (t) => {
+  const fed = new FedReplica(await diskWithFilesOf('0.12.0'), tableOf([fieldTypes.json()]));
+  fed.nowMs = 1;
+  await fed.resume();
+  const { compact } = ColumnTable.prototype;
+  const steps = t.mock.method(ColumnTable.prototype, 'compact', function (this: ColumnTable) {
+    fed.nowMs += 100;
+    return compact.call(this);
+  });
+  await fed.commit([]);
+  await fed.commit([], 99);
+  assert.equal(steps.mock.callCount(), 1);
+  await fed.commit([], 1);
+  assert.equal(steps.mock.callCount(), 2);
 });
