@@ -167,7 +167,7 @@ export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
 export { type LikePiece, likeMatcher, likePieces, nameMatcher } from './expression/functions/like.ts';
-export { roundDouble } from './expression/functions/numeric.ts';
+export { invalidLogarithm, nearestPower, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';

@@ -109,6 +109,24 @@ export class BinaryJsonCursor {
     }
   }
 
+  /** Where the UTF-8 bytes of the current value start, if it is a string. */
+  get stringStart(): number | undefined {
+    if (this.type !== STRING) return undefined;
+    let at = this.start;
+    while (this.bytes[at]! >= 0x80) at++;
+    return at + 1;
+  }
+
+  /** The current value if it is a signed integer. It is rounded beyond 2^53. */
+  get integer(): number | undefined {
+    if (this.type !== INT64) return undefined;
+    return this.#words.getInt32(this.start + 4, true) * 2 ** 32 + this.#words.getUint32(this.start, true);
+  }
+
+  get double(): number | undefined {
+    return this.type === FLOAT64 ? this.#words.getFloat64(this.start, true) : undefined;
+  }
+
   decode(): JsonNode {
     return decodePayload(new ByteReader(this.bytes, this.start), this.type);
   }

@@ -217,7 +217,11 @@ function real1(name: string, evaluate: (x: number) => number, isDomain: (x: numb
 }
 
 function logarithm(context: EvaluationContext, isValid: boolean, compute: () => number): number | null {
-  if (isValid) return compute();
+  return isValid ? compute() : invalidLogarithm(context);
+}
+
+/** Reports error 3020, usually as a warning, and returns NULL. */
+export function invalidLogarithm(context: EvaluationContext): null {
   reportDataError(context, sqlErrors.invalidArgumentForLogarithm());
   return null;
 }
@@ -245,7 +249,7 @@ const log = scalar({
 });
 
 /** Beyond 2^53, JavaScript's `**` on integers may not give the nearest double. */
-function nearestPower(x: number, y: number): number {
+export function nearestPower(x: number, y: number): number {
   const rough = x ** y;
   const isWhole = Math.abs(rough) > 2 ** 53 && Number.isFinite(rough) && Number.isInteger(x) && Number.isInteger(y);
   return isWhole ? Number(BigInt(x) ** BigInt(y)) : rough;

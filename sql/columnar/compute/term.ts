@@ -29,10 +29,12 @@ import {
   type TermContext,
 } from './terms/term-code.ts';
 import { textCall } from './terms/texts.ts';
+import { isBuildable } from './text/built-texts.ts';
 import { TextConstant } from './text/joined-texts.ts';
 import { dateArithmeticCall } from './time/date-arithmetic.ts';
 import { datePartCall } from './time/date-parts.ts';
 import { zoneConversionCall } from './time/zone-conversions.ts';
+import { TextClasses } from './value-classes.ts';
 import {
   evaluated,
   normalized,
@@ -194,6 +196,10 @@ class Compiler implements TermContext {
   }
 
   formOf(expression: Expression): Form {
+    if (isBuildable(this, expression)) {
+      const values = this.shared(expression, 'texts', () => new TextClasses(expression.type, this.writer.state.memory));
+      return { kind: 'id', values };
+    }
     return formOf(expression.type, () => this.list(expression));
   }
 
@@ -242,7 +248,11 @@ class Compiler implements TermContext {
       const term = this.operand(expression);
       if (term !== undefined) return wideOfTerm(this.writer, term);
       if (this.quietValue(expression) !== undefined) return this.#constantWide(expression);
-      return expression.kind === 'call' ? wideCall(this, expression) : undefined;
+      if (expression.kind !== 'call') return undefined;
+      const isParsed = expression.name === 'cast as' && ['string', 'json'].includes(expression.args[0]!.type.class);
+      return isParsed && expression.type.class !== 'datetime'
+        ? boxedWide(this, expression)
+        : wideCall(this, expression);
     });
   }
 

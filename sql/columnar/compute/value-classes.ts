@@ -94,6 +94,11 @@ export class TextClasses extends TextList implements ValueClasses {
     this.#index = new HashSlots(memory);
   }
 
+  /** Returns the id of the run's first string, and copies it if it is new. */
+  copyOf(run: TextRun): number {
+    return this.#find(run, 0, this.#order.hash(run, 0), 'copy');
+  }
+
   classOf(copy: number): number {
     return this.#variants.size === 0 ? copy : (this.#variants.get(copy) ?? copy);
   }

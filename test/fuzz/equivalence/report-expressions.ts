@@ -32,22 +32,25 @@ CONCAT(YEAR(#), '-Q', QUARTER(:other))|FROM_UNIXTIME(UNIX_TIMESTAMP(#), :format)
     number: words(`
 FLOOR(# / :divisor)|CEIL(# / :divisor)|ROUND(# / :divisor, :digits)|TRUNCATE(# / :divisor, :digits)|ROUND(#, :digits)
 (# DIV :divisor)|(# % :divisor)|(# * 2.5)|(# - 7.0)|(0.5 - #)|CAST(# / :divisor AS SIGNED)|ROUND(# / 8e0, :digits)
-CAST(# / :divisor AS DECIMAL(12, 2))|((# > 5) IS NOT TRUE)|(# IS FALSE)`),
+CAST(# / :divisor AS DECIMAL(12, 2))|((# > 5) IS NOT TRUE)|(# IS FALSE)|SQRT(#)|LOG10(#)|POW(# % 100, 2)
+ROUND(# * 1.0 / :divisor * 100, :digits)|FLOOR(# * 1.0 / :divisor * 3)`),
+    text: words(`CONCAT(#, '')|CONCAT_WS('-', #, DATE(:other))`),
     moment: words('FROM_UNIXTIME(#)|FROM_UNIXTIME(# / 1000)'),
   },
   text: {
     text: words(`
 LEFT(#, :length)|RIGHT(#, :length)|SUBSTRING(#, :digits, :length)|SUBSTRING(#, :digits)|LOWER(#)|UPPER(#)
-SUBSTRING_INDEX(#, :delimiter, :digits)|SUBSTRING_INDEX(#, :delimiter, :digits)|COALESCE(#, 'none')`),
+SUBSTRING_INDEX(#, :delimiter, :digits)|SUBSTRING_INDEX(#, :delimiter, :digits)|COALESCE(#, 'none')|TRIM(#)|RTRIM(#)
+REPLACE(#, :delimiter, :delimiter)|CONCAT(' ', #, id)|SUBSTRING(#, LOCATE('@', #) + 1)|LEFT(#, id % 4)`),
     number: words(
-      `(LOWER(#) LIKE '%a%')|(UPPER(#) LIKE 'M_L%')|(LOWER(#) > 'b')|CHAR_LENGTH(#)|CAST(# AS DECIMAL(8, 1))`,
+      `(LOWER(#) LIKE '%a%')|(UPPER(#) LIKE 'M_L%')|(LOWER(#) > 'b')|CHAR_LENGTH(#)|CAST(# AS DECIMAL(8, 1))|(# > 1.5)`,
     ),
   },
   json: {
     json: words('JSON_EXTRACT(#, :path)|JSON_EXTRACT(#, :path, :path)|JSON_EXTRACT(#, :paths)|JSON_KEYS(#, :path)'),
     text: words(`
 JSON_UNQUOTE(JSON_EXTRACT(#, :path))|JSON_VALUE(#, :path)|JSON_VALUE(#, :path DEFAULT 'none' ON EMPTY)|JSON_TYPE(#)
-CONCAT_WS('/', JSON_EXTRACT(#, :path), JSON_EXTRACT(#, :path))`),
+JSON_UNQUOTE(JSON_EXTRACT(#, '$.a'))|CONCAT_WS('/', JSON_EXTRACT(#, :path), JSON_EXTRACT(#, :path))`),
     number: words(`
 JSON_LENGTH(#, :path)|JSON_CONTAINS(#, '1', :path)|JSON_CONTAINS_PATH(#, 'all', :path, :paths)|(JSON_EXTRACT(#, :path) > 1)
 (2 MEMBER OF (JSON_EXTRACT(#, :path)))|CAST(JSON_EXTRACT(#, :path) AS DECIMAL(10, 2))|(JSON_EXTRACT(#, :path) IS NULL)`),
@@ -87,6 +90,8 @@ export class ReportExpressions {
     const column = choices.of(this.#columns);
     const { template, kind } = this.#function(column);
     const value = template.replaceAll('#', () => column.sql);
+    if (kind === 'text' && choices.once(2))
+      return `SELECT id, v FROM (SELECT id, ${value} AS v FROM ${table} LIMIT 1000) AS d ORDER BY v`;
     if (kind === 'text' || kind === 'json') return `SELECT SUM(CRC32(${value}) * (id + 0.0)) FROM ${table}`;
     if (choices.once(2)) return `SELECT id, ${value} FROM ${table}`;
     return `SELECT MIN(id), COUNT(*) FROM ${table} GROUP BY ${value}`;

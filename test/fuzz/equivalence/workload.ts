@@ -11,6 +11,7 @@ import { Queries, type Source } from '../queries.ts';
 import { scopeColumns, type Table } from '../tables.ts';
 import { Filters, isComparable } from './filters.ts';
 import { drawViolations } from './invariants.ts';
+import { ReportExpressions } from './report-expressions.ts';
 import { insertRows, type LogicalTable } from './schema.ts';
 import { canonicalText, DETERMINED_VOCABULARY } from './vocabulary.ts';
 
@@ -103,8 +104,15 @@ export class Workload {
       () => this.#filteredGroups(),
       () => this.#sharedCte(),
       () => this.#projection(),
+      () => this.#report(),
+      () => this.#report(),
       () => ({ sql: drawViolations(choices, this.#expressions, choices.of(this.#tables)), mustBeEmpty: true }),
     ])();
+  }
+
+  #report(): Statement {
+    const source = this.#table();
+    return { sql: piece('other', new ReportExpressions(this.#choices, source.columns).query(print(source.sql))) };
   }
 
   #projection(): Statement {

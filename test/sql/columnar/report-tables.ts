@@ -18,7 +18,7 @@ const ODD_DATES = words(
 const DOCUMENTS = words(`
 '{"a": 1, "b": [1, 2]}'|'{"a": 1.0, "b": {"c": "x"}}'|'{"a": {"b": 2}, "ab": 3}'|'{"a": null}'|'{"a": true, "b": false}'
 '{"a": "größe", "b": "12"}'|'[{"a": 5}, 2]'|'"a"'|'null'|'{}'|JSON_OBJECT('a', 2.50, 'b', DATE'2020-01-01')
-JSON_OBJECT('a', REPEAT('long', 80), 'b', TIME'10:00:00')`);
+'{"a": -12.5, "b": 9007199254740993}'|'{"a": " -7", "b": "1.25"}'|JSON_OBJECT('a', REPEAT('long', 80), 'b', TIME'10:00:00')`);
 
 function drawColumns(choices: Choices, zone: string): readonly ReportColumn[] {
   const instants = choices.some(12, () => drawInstant(choices, zone));
@@ -37,6 +37,7 @@ function drawColumns(choices: Choices, zone: string): readonly ReportColumn[] {
     ['number', 'INT', [...instants.map(String), ...words('0|-1|15|-450|999')]],
     ['number', 'DECIMAL(8,2)', words('0|0.01|-0.01|1.25|-1.25|49.99|50|-125|999999.99')],
     ['text', 'VARCHAR(20)', words(`''|'Malmö'|'MALMO'|'a@b-c@d'|'ßsss-😀al'|'İa'|'12.5'|'B '`)],
+    ['json', 'JSON', DOCUMENTS],
     ['json', 'JSON', DOCUMENTS],
   ];
   return columns.map(([kind, type, boundaries], at) => ({ sql: `c${at}`, kind, type, boundaries }));
@@ -59,8 +60,11 @@ export async function compareReports(client: Connection, seed: number, queries: 
   // Each partition has its own zone maps, so a filter that prunes too much loses rows.
   await client.query(`create table reported (id int primary key, ${columns.map(({ sql, type }) => `${sql} ${type}`).join()})
     partition by hash (id) partitions 24`);
+  // Sparse ids keep expressions that read them from having few enough inputs for a table.
   const values = (): string[] => columns.map(({ boundaries }) => (choices.once(12) ? 'null' : choices.of(boundaries)));
-  await client.query(`insert into reported values ${choices.some(40, (id) => `(${id}, ${values().join()})`).join()}`);
+  await client.query(
+    `insert into reported values ${choices.some(40, (id) => `(${id * 1009}, ${values().join()})`).join()}`,
+  );
   await client.query('alter table reported set tiflash replica 1');
   await untilAvailable(client);
   await client.query(`set time_zone = '${zone}', sql_mode = ${choices.of(['default', "''"])}`);

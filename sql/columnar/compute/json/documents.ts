@@ -13,6 +13,7 @@ import type { BlockView } from '../../storage/table-view.ts';
 import type { ColumnReader } from '../column-reader.ts';
 import type { ValuePool } from '../form.ts';
 import { ByteKeys } from '../memo/byte-keys.ts';
+import type { TextBuilder } from '../text/text-builder.ts';
 import { textReader } from '../text/text-column.ts';
 import type { TextPool } from '../text/text-pool.ts';
 
@@ -63,6 +64,19 @@ export class Documents implements ValuePool {
       for (let at = 0; at < paths.length; at++)
         if (this.#seek(id, names[at]!)) setMember(root, paths[at]!, this.#cursor.decode());
       return new Json(root);
+    };
+  }
+
+  /** Returns a function that appends a member as `->>` shows it, provided that it is a number or an accepted string. */
+  appenderOf(path: MemberPath, acceptsStrings: boolean): (builder: TextBuilder, id: number) => boolean {
+    const [names, cursor] = [encodedPath(path), this.#cursor];
+    return (builder, id) => {
+      if (id < 0 || !this.#seek(id, names)) return false;
+      const { stringStart, integer, double } = cursor;
+      if (stringStart !== undefined)
+        return acceptsStrings && builder.appendBytes(cursor.bytes, stringStart, cursor.end);
+      if (integer !== undefined) return builder.appendInteger(integer);
+      return double !== undefined && builder.appendAscii(new Json(double).toString());
     };
   }
 

@@ -52,21 +52,23 @@ export function membersReadBy(
   const range = PATH_ARGUMENTS[name];
   const given = range === undefined ? [] : args.slice(...range);
   const paths = given.map((path) =>
-    isExecutionConstant(path) ? leadingMembers(evaluateQuietly(path, evaluation)) : undefined,
+    isExecutionConstant(path) ? memberPathOf(evaluateQuietly(path, evaluation))?.keys : undefined,
   );
   return paths.length > 0 && paths.every((path) => path !== undefined) ? paths : undefined;
 }
 
-/** Returns the keys before the path's first array index or wildcard. */
-function leadingMembers(path: Datum | undefined): MemberPath | undefined {
+/** Returns the keys before the path's first array index or wildcard, and whether they are the whole path. */
+export function memberPathOf(
+  path: Datum | undefined,
+): { readonly keys: MemberPath; readonly isWhole: boolean } | undefined {
   if (typeof path !== 'string') return undefined;
   try {
     const keys: string[] = [];
     for (const leg of parseJsonPath(path).legs) {
-      if (leg.kind !== 'member') break;
+      if (leg.kind !== 'member') return { keys, isWhole: false };
       keys.push(leg.key);
     }
-    return keys;
+    return { keys, isWhole: true };
   } catch (error) {
     if (error instanceof SqlError) return undefined;
     throw error;

@@ -14,7 +14,7 @@ import {
   EXACT,
   hasAllDigits,
   INT,
-  mayBeOutOfRange,
+  quietTerm,
   rangeOf,
   type Term,
   type TermContext,
@@ -22,7 +22,8 @@ import {
 } from '../terms/term-code.ts';
 import { substringKeys, substringOf } from '../text/substrings.ts';
 import { TextPool } from '../text/text-pool.ts';
-import { digitsOf, divided, divisible, inLocalTime, mayBeZero } from '../time/time-code.ts';
+import { DAY_SECONDS } from '../time/calendar.ts';
+import { digitsOf, divided, divisible, inLocalTime, mayBeZero, withDigits } from '../time/time-code.ts';
 import { ClassCache } from '../value-classes.ts';
 import { WidePool } from '../wide/wide-pool.ts';
 import { EXACT_TIME, periodOfArgument, periodOfFormat } from './periods.ts';
@@ -43,7 +44,7 @@ interface KeyPart {
 }
 
 /** With at most this many keys, computing more of the expression in the loop would save too few calls. */
-const FEW_KEYS = 4096;
+export const FEW_KEYS = 4096;
 /** The limits of a table for the values of one column, and for other keys, of which usually fewer occur. */
 const MAX_DENSE_VALUES = 1 << 20;
 const MAX_DENSE_KEYS = 1 << 16;
@@ -55,11 +56,10 @@ const NULL_KEY = 0.5;
 /** Returns undefined if the expression is volatile, or if its inputs cannot be combined into one number. */
 export function memoKeyOf(context: TermContext, expression: Expression): MemoKey | undefined {
   if (isVolatile(expression)) return undefined;
-  const { writer, effects } = context;
+  const { writer } = context;
   const finder = new PartFinder(context, expression);
   const parts =
     expression.kind === 'call' ? finder.ofArguments(expression, EXACT_TIME) : finder.of(expression, EXACT_TIME);
-  context.effects = effects;
   if (parts === undefined || parts.length === 0) return undefined;
   const size = sizeOf(parts);
   const only = parts.length === 1 ? parts[0] : undefined;
@@ -160,9 +160,9 @@ class PartFinder {
   /** A key is computed even in a branch that the row engine would not take, so it must neither warn nor fail. */
   #compiled(source: Expression, period: number): readonly KeyPart[] | undefined {
     const context = this.#context;
-    const { writer, effects } = context;
-    const term = hasAllDigits(source) ? context.tryTerm(source) : undefined;
-    if (term === undefined || context.effects !== effects || mayBeOutOfRange(writer, term.code)) return undefined;
+    const { writer } = context;
+    const term = hasAllDigits(source) ? quietTerm(context, source) : undefined;
+    if (term === undefined) return undefined;
     const { form, code } = term;
     const exact = (key: Term): KeyPart[] => [{ source, period: EXACT_TIME, term: key }];
     if (form.kind === 'real') return undefined;
@@ -173,8 +173,9 @@ class PartFinder {
       return form.values instanceof WidePool ? undefined : exact(idTerm(code, form.values.size));
     }
     const time = divisible(term);
-    if (time === undefined || form.kind === 'date' || period === EXACT_TIME) return exact(time ?? term);
-    const local = inLocalTime(writer, time);
+    if (time === undefined || (form.kind === 'date' && period <= DAY_SECONDS) || period === EXACT_TIME)
+      return exact(time ?? term);
+    const local = form.kind === 'date' ? withDigits(time, 0)! : inLocalTime(writer, time);
     // SQL modes distinguish the zero value from other times on the zero date.
     const marked = mayBeZero(local)
       ? { ...local, least: -1, code: withValues(writer, [local.code], (x) => `${x} === 0 ? -1 : ${x}`) }

@@ -2,16 +2,22 @@
 
 import { type CallExpression, DATE_SUM_SIGNS } from '../../../../engine/index.ts';
 import type { TermContext } from '../terms/term-code.ts';
+import { DAYS } from '../time/calendar.ts';
 
 /** Periods are lengths in seconds. Each one divides the longer ones. */
 export const EXACT_TIME = 0;
 const [MINUTE, HOUR, DAY] = [60, 3600, 86_400];
+/** All months have the same length in the encoding of dates. */
+const MONTH = DAYS * DAY;
 
-/** The functions, and the units of EXTRACT and INTERVAL, that ignore the time of day. */
-const DATE_ONLY: ReadonlySet<string> = new Set(['date', 'year', 'year_month', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'dayname', 'monthname', 'to_days', 'last_day', 'week', 'weekofyear', 'yearweek', 'datediff']); // biome-ignore format: a plain list
+/** The functions, and the units of EXTRACT and INTERVAL, that read only the year and the month. */
+const MONTH_ONLY: ReadonlySet<string> = new Set(['year', 'year_month', 'quarter', 'month', 'monthname', 'last_day']);
+/** The others that ignore the time of day. */
+const DATE_ONLY: ReadonlySet<string> = new Set(['date', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'dayname', 'to_days', 'week', 'weekofyear', 'yearweek', 'datediff']); // biome-ignore format: a plain list
 
 function periodOfUnit(unit: unknown): number {
   const name = String(unit);
+  if (MONTH_ONLY.has(name)) return MONTH;
   if (DATE_ONLY.has(name)) return DAY;
   if (name.endsWith('hour')) return HOUR;
   return name.endsWith('minute') ? MINUTE : EXACT_TIME;
@@ -20,7 +26,8 @@ function periodOfUnit(unit: unknown): number {
 export function periodOfFormat(format: unknown): number {
   if (typeof format !== 'string' || /%[frSsT]/.test(format)) return EXACT_TIME;
   if (/%i/.test(format)) return MINUTE;
-  return /%[HhIklp]/.test(format) ? HOUR : DAY;
+  if (/%[HhIklp]/.test(format)) return HOUR;
+  return /%[^YymcbM]/.test(format) ? DAY : MONTH;
 }
 
 function periodOfPrefix(length: unknown): number {
@@ -44,9 +51,9 @@ export function periodOfArgument(context: TermContext, call: CallExpression, at:
   }
   if (name === 'date_format' || name === 'time_format') return periodOfFormat(constantAt(1));
   if (name === 'extract') return periodOfUnit(constantAt(0));
-  if (name in DATE_SUM_SIGNS) return Math.min(wanted, periodOfUnit(constantAt(2)));
+  if (name in DATE_SUM_SIGNS) return Math.min(wanted, DAY, periodOfUnit(constantAt(2)));
   if (name !== 'cast' && name !== 'cast as') return periodOfUnit(name);
   if (arg.type.class !== 'datetime') return EXACT_TIME;
   if (type.name === 'date') return DAY;
-  return name === 'cast' || type.scale >= arg.type.scale ? wanted : EXACT_TIME;
+  return name === 'cast' || type.scale >= arg.type.scale ? Math.min(wanted, DAY) : EXACT_TIME;
 }

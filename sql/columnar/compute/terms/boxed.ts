@@ -6,15 +6,28 @@
 import { computedScaleOf, countWarnings, type Datum, type Decimal, type Expression } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
-import { boxOf, type Form, Unsupported, unboxTo, ValueList } from '../form.ts';
+import { boxOf, type Form, NO_ID, Unsupported, unboxTo, ValueList } from '../form.ts';
 import { Documents } from '../json/documents.ts';
 import { membersRead } from '../json/read-members.ts';
-import { memoKeyOf } from '../memo/memo-key.ts';
+import { FEW_KEYS, memoKeyOf } from '../memo/memo-key.ts';
 import { MISSING, ResultCache } from '../memo/result-cache.ts';
+import { builtTruth, builtValue } from '../text/built-texts.ts';
 import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
+import { TextRun } from '../text/text-pool.ts';
+import { MAX_DATE } from '../time/calendar.ts';
+import { TextClasses } from '../value-classes.ts';
 import { LIMB, limbsOfWords, type Wide } from '../wide/limb-code.ts';
 import { callCounter, type Frequency } from './interpreted-calls.ts';
-import { callCode, compiledOf, type Term, type TermContext, temporary, UNBOUND, withValues } from './term-code.ts';
+import {
+  callCode,
+  compiledOf,
+  isNull,
+  type Term,
+  type TermContext,
+  temporary,
+  UNBOUND,
+  withValues,
+} from './term-code.ts';
 
 /** The most limbs that an intermediate DECIMAL, which has up to 81 digits, can need. */
 const MAX_LIMBS = 9;
@@ -24,12 +37,19 @@ interface Results {
   /** A number keeps standing for the same value until the loop ends. */
   readonly areLasting: boolean;
   convert(): (value: Datum) => number;
+  /** Returns code that computes most results without the row engine, and gives MISSING for the others. */
+  kernel?(): string | undefined;
 }
 
 /** Returns code that gives TRUE, FALSE or UNKNOWN. */
 export function boxedTruth(context: TermContext, expression: Expression): string {
   const convert = (value: Datum): number => (value === null ? UNKNOWN : isTrue(value) ? TRUE : FALSE);
-  return boxed(context, expression, { purpose: 'truth', areLasting: true, convert: () => convert });
+  return boxed(context, expression, {
+    purpose: 'truth',
+    areLasting: true,
+    kernel: () => builtTruth(context, expression),
+    convert: () => convert,
+  });
 }
 
 /** The code throws Unsupported for a value that has no encoding in `form`, or whose magnitude is above `most`. */
@@ -41,6 +61,7 @@ export function boxedTerm(context: TermContext, expression: Expression, form: Fo
       : form.kind === 'real' || form.kind === 'date';
   if (!isSure) context.writer.state.mayFallBack = true;
   const convert = (): ((value: Datum) => number) => {
+    if (form.kind === 'id' && form.values instanceof TextClasses) return copierTo(form.values);
     const numberOf = unboxTo(form);
     if (most === undefined) return numberOf;
     return (value) => {
@@ -52,9 +73,16 @@ export function boxedTerm(context: TermContext, expression: Expression, form: Fo
   const code = boxed(context, expression, {
     purpose: `${form.kind} ${isPassing} ${most}`,
     areLasting: !isPassing,
+    kernel: () => builtValue(context, expression, form),
     convert,
   });
+  if (form.kind === 'date') return { code, form, nullable: true, least: 0, greatest: MAX_DATE };
   return { code, form, nullable: true, ...(most === undefined ? UNBOUND : { least: -most, greatest: most }) };
+}
+
+function copierTo(texts: TextClasses): (value: Datum) => number {
+  const run = TextRun.of('');
+  return (value) => (value === null ? NO_ID : texts.copyOf(run.hold(value as string)));
 }
 
 /** Returns any integer, decimal or time as limbs. */
@@ -81,7 +109,12 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
     // Only safe integers are memoized.
     return MISSING;
   };
-  const call = boxed(context, expression, { purpose: 'wide', areLasting: true, convert: () => convert });
+  const call = boxed(context, expression, {
+    purpose: 'wide',
+    areLasting: true,
+    kernel: () => builtValue(context, expression, form),
+    convert: () => convert,
+  });
   const [name, isPresent] = [context.constant(expression, 'limbs', () => limbs), temporary(context.writer)];
   const words = Array.from(limbs, (_, k) => `${name}[${k}]`);
   const top = { topLeast: -LIMB / 2, topGreatest: LIMB / 2 - 1 };
@@ -119,7 +152,11 @@ export function orRowEngine(
     'for special values',
   );
   const code = withValues(writer, [input.code], (x) =>
-    withValues(writer, [ordinary({ ...input, code: x })], (y) => `${y} === ${y} || ${x} !== ${x} ? ${y} : ${special}`),
+    withValues(
+      writer,
+      [ordinary({ ...input, code: x })],
+      (y) => `${y} === ${y} || ${isNull({ ...input, code: x })} ? ${y} : ${special}`,
+    ),
   );
   return { ...shape, code, nullable: true };
 }
@@ -141,7 +178,14 @@ function boxed(context: TermContext, expression: Expression, results: Results): 
   const { purpose, areLasting } = results;
   if (!compiledOf(expression).quiet) context.effects++;
   const key = areLasting ? memoKeyOf(context, expression) : undefined;
-  if (key === undefined) return directCall(context, expression, results, 'row by row');
+  const kernel = key !== undefined && key.size <= FEW_KEYS ? undefined : results.kernel?.();
+  const unlessComputed = (call: string, use = (result: string) => result): string =>
+    kernel === undefined
+      ? call
+      : withValues(writer, [kernel], (result) => `${result} === ${MISSING} ? ${call} : ${use(result)}`);
+  const usual = key === undefined ? 'row by row' : 'per distinct input';
+  const frequency = kernel === undefined ? usual : 'for special values';
+  if (key === undefined) return unlessComputed(directCall(context, expression, results, frequency));
   const isFlags = key.isDense && purpose === 'truth';
   const memory = context.shared(expression, `${purpose} results`, () => {
     if (!key.isDense) return new ResultCache();
@@ -150,7 +194,7 @@ function boxed(context: TermContext, expression: Expression, results: Results): 
   const name = writer.constant(memory, 'results', () => memory);
   const compute = context.constant(expression, purpose, () => {
     const { evaluation, count } = countWarnings(context.evaluation);
-    const evaluate = functionOf(context, expression, results, 'per distinct input', evaluation);
+    const evaluate = functionOf(context, expression, results, frequency, evaluation);
     return (at: number, ...numbers: number[]): number => {
       const before = count();
       const result = evaluate(...numbers);
@@ -162,7 +206,9 @@ function boxed(context: TermContext, expression: Expression, results: Results): 
     };
   });
   return withValues(writer, [key.code], (at) => {
-    const miss = `${compute}(${at}, ${inputsOf(context, expression)})`;
+    const miss = unlessComputed(`${compute}(${at}, ${inputsOf(context, expression)})`, (result) =>
+      key.isDense ? `(${name}[${at}] = ${result})` : `(${name}.set(${at}, ${result}), ${result})`,
+    );
     if (isFlags) return `${name}[${at}] || ${miss}`;
     const lookup = key.isDense ? `${name}[${at}] ?? ${MISSING}` : `${name}.get(${at})`;
     return withValues(writer, [lookup], (known) => `${known} === ${MISSING} ? ${miss} : ${known}`);

@@ -2,6 +2,7 @@
 
 import { type EvaluationContext, type Expression, printExpression } from '../../../../engine/index.ts';
 import type { OperatorStatistics } from '../../../execution/executor/instrumented-operator.ts';
+import { OUTCOMES } from '../text/entry-test.ts';
 import type { TermContext } from './term-code.ts';
 
 /** For each profiled execution, the statistics of the operator that each expression belongs to. */
@@ -35,12 +36,19 @@ export function callCounter(
   if (statistics === undefined) return undefined;
   const printed = printExpression(expression);
   const shown = printed.length > MAX_PRINTED_LENGTH ? `${printed.slice(0, MAX_PRINTED_LENGTH)}...` : printed;
-  const reason = frequency === 'for special values' ? '' : `, no kernel for ${missingKernel(context, expression)}`;
+  // A comparison on a small dictionary has a kernel, but a table of its results is faster.
+  const hasKernel = frequency === 'for special values' || (frequency !== 'row by row' && isPlainComparison(expression));
+  const reason = hasKernel ? '' : `, no kernel for ${missingKernel(context, expression)}`;
   const description = `${shown} ${frequency}${reason}`;
   return () => {
     statistics.interpreted ??= new Map();
     statistics.interpreted.set(description, (statistics.interpreted.get(description) ?? 0) + 1);
   };
+}
+
+function isPlainComparison(expression: Expression): boolean {
+  if (expression.kind !== 'call' || !(expression.name in OUTCOMES || expression.name === 'like')) return false;
+  return expression.args.every(({ kind }) => kind !== 'call');
 }
 
 /** Names the innermost call that cannot be compiled, with the types of its arguments. */

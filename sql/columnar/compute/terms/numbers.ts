@@ -16,6 +16,8 @@ import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import type { Form } from '../form.ts';
 import { after, approximation, LIMB, normalized } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
+import { roundedWide } from '../wide/wide-rounding.ts';
+import { realCall } from './reals.ts';
 import {
   callCode,
   exactTerm,
@@ -61,7 +63,7 @@ export function numericCall(context: TermContext, call: CallExpression): Term | 
     case 'to decimal':
       return converted(context, call);
     default:
-      return undefined;
+      return realCall(context, call);
   }
 }
 
@@ -317,7 +319,11 @@ function roundedExact(context: TermContext, value: Expression, scale: number, me
   const quotient = roundedQuotient(context, value, scale, method);
   if (quotient !== undefined) return quotient;
   const term = context.operand(value);
-  return term && rescaled(context, term.form.kind === 'int' ? { ...term, form: decimal(0) } : term, scale, method);
+  if (term === undefined || term.form.kind === 'id') {
+    const wide = context.tryWide(value);
+    return wide && roundedWide(context.writer, wide, scale, method);
+  }
+  return rescaled(context, term.form.kind === 'int' ? { ...term, form: decimal(0) } : term, scale, method);
 }
 
 function roundedReal(context: TermContext, value: Expression, digits: number, method: string): Term | undefined {

@@ -139,8 +139,13 @@ export function outOfRange(writer: KernelWriter): string {
   return callCode(writer, failOutOfRange);
 }
 
-export function mayBeOutOfRange(writer: KernelWriter, code: string): boolean {
-  return code.includes(outOfRange(writer));
+/** Like `tryTerm`, for code that can neither warn nor fail, and may thus run for rows that do not need it. */
+export function quietTerm(context: TermContext, expression: Expression): Term | undefined {
+  const { writer, effects } = context;
+  const term = context.tryTerm(expression);
+  const mayWarn = context.effects !== effects;
+  context.effects = effects;
+  return mayWarn || term?.code.includes(outOfRange(writer)) === true ? undefined : term;
 }
 
 /** Returns code that calls a function that does not depend on the query. */

@@ -7,6 +7,7 @@ import {
   type EntryCondition,
   EntryTest,
   FALSE,
+  OUTCOMES,
   onlyForAscii,
   TRUE,
   UNKNOWN,
@@ -14,6 +15,7 @@ import {
 import { textOrderOf } from '../text/text-order.ts';
 import { TextPool } from '../text/text-pool.ts';
 import { likeCondition } from '../text/text-search.ts';
+import { orRowEngine } from './boxed.ts';
 import { INT, type Term, type TermContext } from './term-code.ts';
 
 /** With fewer entries than this, the engine's function is called for each, and a row costs only a table lookup. */
@@ -23,16 +25,6 @@ const MAX_LENGTH = 2 ** 32;
 const UTF8: ReadonlySet<string> = new Set(['utf8mb4', 'utf8mb3']);
 /** The collations of particular languages are left out. In Turkish, for example, I is not the capital of i. */
 const IGNORES_ASCII_CASE = /^utf8mb[34]_(0900_a[is]|general|unicode|unicode_520)_ci$/;
-
-/** For each comparison, whether it holds if the left side is less, equal and greater. */
-const OUTCOMES: Readonly<Record<string, readonly [boolean, boolean, boolean]>> = {
-  '=': [false, true, false],
-  '<>': [true, false, true],
-  '<': [true, false, false],
-  '<=': [true, true, false],
-  '>': [false, false, true],
-  '>=': [false, true, true],
-};
 
 function isText({ class: typeClass }: FieldType): boolean {
   return typeClass === 'string' || typeClass === 'bytes';
@@ -57,6 +49,7 @@ export function textCall(context: TermContext, call: CallExpression): Term | und
     const isSame = value.type.class === 'string' && type.class === 'string' && value.type.charset === type.charset;
     return isSame ? context.tryTerm(value) : undefined;
   }
+  if (name === 'locate' || name === 'instr') return position(context, call);
   const isBytes = name === 'length' || name === 'octet_length';
   if (!isBytes && name !== 'char_length' && name !== 'character_length') return undefined;
   const inner = isBytes && value.kind === 'call' && value.name === 'cast' ? value.args[0]! : value;
@@ -66,6 +59,27 @@ export function textCall(context: TermContext, call: CallExpression): Term | und
   const texts = context.writer.constant(text.texts, 'texts', () => text.texts);
   const code = `${texts}.${isBytes ? 'byteLength' : 'characterLength'}(${text.code})`;
   return { code, form: INT, nullable: text.nullable, least: 0, greatest: MAX_LENGTH };
+}
+
+/** Compiles the search for a punctuation mark, which equals no other ASCII character. */
+function position(context: TermContext, call: CallExpression): Term | undefined {
+  const [value, sought, start] = call.name === 'instr' ? call.args : [call.args[1], call.args[0], call.args[2]];
+  const mark = context.quietValue(sought!);
+  const { collation } = value!.type;
+  if (start !== undefined || value!.kind !== 'column' || typeof mark !== 'string' || !/^[ -/:-@_|]$/.test(mark))
+    return undefined;
+  const text = collation.isBinary || IGNORES_ASCII_CASE.test(collation.name) ? textOf(context, value!) : undefined;
+  if (text === undefined) return undefined;
+  const texts = context.writer.constant(text.texts, 'texts', () => text.texts);
+  const byte = context.constant(call, 'mark', () => mark.charCodeAt(0));
+  const shape = { form: INT, nullable: true, least: 0, greatest: MAX_LENGTH };
+  return orRowEngine(
+    context,
+    call,
+    context.tryTerm(value!)!,
+    shape,
+    ({ code }) => `${texts}.asciiPosition(${code}, ${byte})`,
+  );
 }
 
 /** Returns code for the truth value of LIKE or a comparison. It gives UNDECIDED where the engine must evaluate it. */

@@ -7,6 +7,16 @@ import { type TextPool, TextRun } from './text-pool.ts';
 /** The results of a condition. UNDECIDED means that the engine's function must evaluate it. */
 export const [UNDECIDED, TRUE, FALSE, UNKNOWN] = [0, 1, 2, 3];
 
+/** For each comparison, whether it holds if the left side is less, equal and greater. */
+export const OUTCOMES: Readonly<Record<string, readonly [boolean, boolean, boolean]>> = {
+  '=': [false, true, false],
+  '<>': [true, false, true],
+  '<': [true, false, false],
+  '<=': [true, true, false],
+  '>': [false, false, true],
+  '>=': [false, true, true],
+};
+
 export interface EntryCondition {
   test(run: TextRun, entry: number): number;
   /** Writes the results of all entries faster than `test` would. Returns false if it cannot. */

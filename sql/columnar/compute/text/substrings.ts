@@ -1,6 +1,6 @@
 /** Locates the results of LEFT, RIGHT, SUBSTRING and SUBSTRING_INDEX in the UTF-8 bytes of a string, without decoding it. */
 
-import type { Expression } from '../../../../engine/index.ts';
+import type { CallExpression, Expression } from '../../../../engine/index.ts';
 import { ByteKeys } from '../memo/byte-keys.ts';
 import type { TermContext } from '../terms/term-code.ts';
 import type { TextPool } from './text-pool.ts';
@@ -11,7 +11,7 @@ interface ByteRange {
 }
 
 /** Narrows the range of a function's argument to that of its result. */
-type Narrow = (bytes: Uint8Array, range: ByteRange) => void;
+export type Narrow = (bytes: Uint8Array, range: ByteRange) => void;
 
 export interface Substring {
   readonly source: Expression;
@@ -23,10 +23,7 @@ export interface Substring {
 export function substringOf(context: TermContext, expression: Expression): Substring {
   const whole = { source: expression, steps: [] };
   if (expression.kind !== 'call' || expression.args[0]?.type.class !== 'string') return whole;
-  const step = stepOf(
-    expression.name,
-    expression.args.slice(1, 3).map((arg) => context.quietValue(arg)),
-  );
+  const step = narrowingOf(context, expression);
   if (step === undefined) return whole;
   const { source, steps } = substringOf(context, expression.args[0]);
   return { source, steps: [...steps, step] };
@@ -44,7 +41,9 @@ export function substringKeys(texts: TextPool, steps: readonly Narrow[]): (id: n
   };
 }
 
-function stepOf(name: string, constants: readonly unknown[]): Narrow | undefined {
+/** Returns undefined unless the call takes a part of its string, and its other arguments are constant. */
+export function narrowingOf(context: TermContext, { name, args }: CallExpression): Narrow | undefined {
+  const constants = args.slice(1, 3).map((arg) => context.quietValue(arg));
   const [first, second] = constants.length === 1 ? [constants[0], Number.POSITIVE_INFINITY] : constants;
   if (typeof second !== 'number') return undefined;
   if (name === 'substring_index' && typeof first === 'string') return delimited(Buffer.from(first), second);
@@ -80,11 +79,14 @@ function beforeLast(bytes: Uint8Array, { start, end }: ByteRange, count: number)
 }
 
 function characters(position: number, count: number): Narrow {
-  return (bytes, range) => {
-    const start = position > 0 ? afterFirst(bytes, range, position - 1) : beforeLast(bytes, range, -position);
-    range.start = start < 0 ? range.end : start;
-    range.end = afterFirst(bytes, range, count);
-  };
+  return (bytes, range) => narrowToCharacters(bytes, range, position, count);
+}
+
+/** Applies SUBSTRING. */
+export function narrowToCharacters(bytes: Uint8Array, range: ByteRange, position: number, count: number): void {
+  const start = position > 0 ? afterFirst(bytes, range, position - 1) : beforeLast(bytes, range, -position);
+  range.start = start < 0 ? range.end : start;
+  range.end = afterFirst(bytes, range, count);
 }
 
 function delimited(delimiter: Uint8Array, count: number): Narrow | undefined {

@@ -89,6 +89,17 @@ export abstract class TextPool implements ValuePool {
     return ends[id - first + 1]! - ends[id - first]!;
   }
 
+  /** Returns the position of a byte from 1, or 0. Returns NaN for NO_ID, or if a character before it is not ASCII. */
+  asciiPosition(id: number, byte: number): number {
+    if (id < 0) return Number.NaN;
+    const { bytes, ends, first } = this.runOf(id);
+    for (let at = ends[id - first]!, end = ends[id - first + 1]!; at < end; at++) {
+      if (bytes[at] === byte) return at - ends[id - first]! + 1;
+      if (bytes[at]! > 0x7f) return Number.NaN;
+    }
+    return 0;
+  }
+
   /** Returns the number of characters, or NaN for NO_ID. */
   characterLength(id: number): number {
     if (id < 0) return Number.NaN;

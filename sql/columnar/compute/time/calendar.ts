@@ -20,7 +20,7 @@ const CACHED_DAYS = 1 << 15;
 /** A direct-mapped cache with pairs of a TO_DAYS number and its packed date. */
 const recentDates = new Int32Array(2 * CACHED_DAYS);
 
-export function epochDayOf(date: number): number {
+function epochDayOf(date: number): number {
   const day = date & (DAYS - 1);
   if (day === 0) return Number.NaN;
   return (monthStarts[date >> 5] || startOfMonth(date >> 5)) + day - 1 - EPOCH_DAY_NUMBER;
@@ -47,15 +47,38 @@ function cacheDate(dayNumber: number, at: number): number {
   return date;
 }
 
-export function packedToEpoch(packed: number, day: number, origin: number): number {
-  const date = Math.floor(packed / day);
-  return packed + (epochDayOf(date + origin) - date) * day;
+const TABLE_DAYS = 1 << 17;
+
+/** A conversion of days, with a table of what it adds to each day of three centuries. Loops read the table directly. */
+export class DayConversion {
+  readonly convert: (day: number) => number;
+  readonly #first: number;
+  /** It is indexed by the lowest bits of a day. */
+  readonly #addends = new Float32Array(TABLE_DAYS);
+  #filled: { from: number; to: number } | undefined;
+
+  constructor(convert: (day: number) => number, first: number) {
+    this.convert = convert;
+    this.#first = first;
+  }
+
+  /** Returns the table with the entries for these days, or undefined if it does not cover them. */
+  tableFor(least: number, greatest: number): Float32Array | undefined {
+    if (!(least >= this.#first && least <= greatest && greatest < this.#first + TABLE_DAYS)) return undefined;
+    this.#filled ??= { from: least, to: least };
+    while (this.#filled.from > least) this.#fill(--this.#filled.from);
+    while (this.#filled.to <= greatest) this.#fill(this.#filled.to++);
+    return this.#addends;
+  }
+
+  #fill(day: number): void {
+    this.#addends[day & (TABLE_DAYS - 1)] = this.convert(day) - day;
+  }
 }
 
-export function epochToPacked(epoch: number, day: number, origin: number): number {
-  const days = Math.floor(epoch / day);
-  return epoch + (dateOfEpochDay(days) - origin - days) * day;
-}
+const FIRST_TABLE_DATE = DateTime.of(1850, 1, 1).date;
+export const TO_EPOCH = new DayConversion(epochDayOf, FIRST_TABLE_DATE);
+export const TO_PACKED = new DayConversion(dateOfEpochDay, epochDayOf(FIRST_TABLE_DATE));
 
 /** Returns the months since the start of the year 0. */
 function monthNumberOf(date: number): number {
@@ -65,9 +88,9 @@ function monthNumberOf(date: number): number {
 
 /** Adds months. The day is clamped to the length of the resulting month. */
 export function plusMonths(packed: number, months: number, day: number, origin: number): number {
-  // The row engine adds an empty interval as days, which turns a date such as February 31 into a valid one.
-  if (months === 0) return epochToPacked(packedToEpoch(packed, day, origin), day, origin);
   const date = Math.floor(packed / day) + origin;
+  // The row engine adds an empty interval as days, which turns a date such as February 31 into a valid one.
+  if (months === 0) return packed + (dateOfEpochDay(epochDayOf(date)) - date) * day;
   const total = monthNumberOf(date) + months;
   if (!(total >= 0 && total < 10_000 * 12)) return Number.NaN;
   const year = (total / 12) | 0;

@@ -14,7 +14,7 @@ import {
   withValues,
 } from '../terms/term-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
-import { DAYS, dateOfEpochDay, epochDayOf, epochToPacked, MAX_DATE, packedToEpoch } from './calendar.ts';
+import { DAYS, type DayConversion, dateOfEpochDay, MAX_DATE, TO_EPOCH, TO_PACKED } from './calendar.ts';
 import { ZoneOffsets } from './zone-offsets.ts';
 
 /** Returns the fraction digits of a date or time. */
@@ -108,20 +108,32 @@ export function dateOf(term: Term): Term {
   return { code: origin === 0 ? code : `(${code} + ${origin})`, form: { kind: 'date' }, nullable, ...bounds };
 }
 
+/** Returns code for what a conversion adds to a day. It is arbitrary for NULL. */
+function addendOf(writer: KernelWriter, conversion: DayConversion, day: Term): string {
+  const table = conversion.tableFor(day.least, day.greatest);
+  if (table !== undefined)
+    return `${writer.constant(table, 'addends', () => table)}[${day.code} & ${table.length - 1}]`;
+  return withValues(writer, [day.code], (x) => `${callCode(writer, conversion.convert, x)} - ${x}`);
+}
+
 /** Returns the days since the epoch of a divisible term. */
 export function epochDaysOf(writer: KernelWriter, term: Term): Term {
   const date = dateOf(term);
   const dayOf = (packed: number): number => new DateTime(packed, 0).dayNumber - EPOCH_DAY_NUMBER;
   // Invalid dates and those with zero parts are out of order by up to a month.
   const bounds = { least: dayOf(date.least) - DAYS, greatest: dayOf(date.greatest) + DAYS };
-  return { code: callCode(writer, epochDayOf, date.code), form: INT, nullable: true, ...bounds };
+  const code = withValues(writer, [date.code], (x) => `${x} + ${addendOf(writer, TO_EPOCH, { ...date, code: x })}`);
+  return { code, form: INT, nullable: true, ...bounds };
 }
 
 /** Returns the epoch number of a divisible term that has a time of day. An instant stays in UTC. */
 export function epochOf(writer: KernelWriter, term: Term): Term {
   const digits = digitsOf(term);
   const days = epochDaysOf(writer, term);
-  const code = callCode(writer, packedToEpoch, term.code, calendarArguments(digits));
+  const code = withValues(writer, [term.code], (x) => {
+    const addend = addendOf(writer, TO_EPOCH, dateOf({ ...term, code: x }));
+    return `${x} + (${addend} + ${dateOrigin(digits)}) * ${unitsPerDay(digits)}`;
+  });
   return {
     ...days,
     code,
@@ -134,7 +146,11 @@ export function epochOf(writer: KernelWriter, term: Term): Term {
 export function packedOf(writer: KernelWriter, epoch: Term, digits: number): Term {
   const [day, origin] = [unitsPerDay(digits), dateOrigin(digits)];
   return {
-    code: callCode(writer, epochToPacked, epoch.code, calendarArguments(digits)),
+    code: withValues(
+      writer,
+      [epoch.code],
+      (x) => `${x} + (${addendOf(writer, TO_PACKED, divided({ ...epoch, code: x }, day))} - ${origin}) * ${day}`,
+    ),
     form: { kind: 'datetime', digits },
     nullable: true,
     least: ((dateOfEpochDay(Math.floor(epoch.least / day)) || 0) - origin) * day,
