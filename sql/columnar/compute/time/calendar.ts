@@ -54,7 +54,7 @@ export class DayConversion {
   readonly convert: (day: number) => number;
   readonly #first: number;
   /** It is indexed by the lowest bits of a day. */
-  readonly #addends = new Float32Array(TABLE_DAYS);
+  readonly #addends = new Float64Array(TABLE_DAYS);
   #filled: { from: number; to: number } | undefined;
 
   constructor(convert: (day: number) => number, first: number) {
@@ -63,7 +63,7 @@ export class DayConversion {
   }
 
   /** Returns the table with the entries for these days, or undefined if it does not cover them. */
-  tableFor(least: number, greatest: number): Float32Array | undefined {
+  tableFor(least: number, greatest: number): Float64Array | undefined {
     if (!(least >= this.#first && least <= greatest && greatest < this.#first + TABLE_DAYS)) return undefined;
     this.#filled ??= { from: least, to: least };
     while (this.#filled.from > least) this.#fill(--this.#filled.from);

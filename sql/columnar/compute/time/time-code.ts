@@ -27,15 +27,26 @@ export function calendarArguments(digits: number): string {
   return `${unitsPerDay(digits)}, ${dateOrigin(digits)}`;
 }
 
+/** Such numbers are computed as 32-bit integers, which is faster than rounding doubles. */
+function isSmallAndPositive({ least, greatest }: Pick<Term, 'least' | 'greatest'>): boolean {
+  return least >= 0 && greatest < 2 ** 31;
+}
+
 /** Returns the quotient, rounded down. It is exact up to MAX_DIVIDEND. */
 export function divided(term: Term, divisor: number): Term {
   if (divisor === 1) return { ...term, form: INT };
   const [least, greatest] = rangeOf(term).map((bound) => Math.floor(bound / divisor)) as [number, number];
-  return { code: `Math.floor(${term.code} / ${divisor})`, form: INT, nullable: term.nullable, least, greatest };
+  const isSmall = !term.nullable && isSmallAndPositive({ least, greatest });
+  const code = isSmall ? `((${term.code} / ${divisor}) | 0)` : `Math.floor(${term.code} / ${divisor})`;
+  return { code, form: INT, nullable: term.nullable, least, greatest };
 }
 
 export function remainder(writer: KernelWriter, term: Term, divisor: number): Term {
-  const code = withValues(writer, [term.code], (x) => `${x} - Math.floor(${x} / ${divisor}) * ${divisor}`);
+  const code = withValues(writer, [term.code], (x) =>
+    isSmallAndPositive(term)
+      ? `${x} === ${x} ? (${x} | 0) % ${divisor} : NaN`
+      : `${x} - Math.floor(${x} / ${divisor}) * ${divisor}`,
+  );
   return { code, form: INT, nullable: term.nullable, least: 0, greatest: divisor - 1 };
 }
 
