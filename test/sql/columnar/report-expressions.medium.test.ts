@@ -80,7 +80,7 @@ const MOST_CALLS: readonly (readonly [expression: string, calls: number])[] = [
   ["concat(props->>'$.utm.kind', year(seen))", 400],
   ["cast(props->'$.utm.kind' as signed)", 3],
   ["props->>'$.n'", 0],
-  ["cast(props->>'$.n' as unsigned) * id > 5000", 0],
+  ["cast(props->>'$.n' as unsigned) * (id % 2)", 0],
   ["props->'$.n' > 900", 0],
   ["props->>'$.n' like '1%7'", 0],
   ["concat_ws('/', id div 7, date(stamp))", 0],
