@@ -77,6 +77,7 @@ type LastCollection = Pick<TableCount, 'collected' | 'summary'>;
 interface PlanRequest {
   readonly parameterValues?: readonly Datum[] | undefined;
   readonly sqlMode: SqlMode;
+  readonly fixedNowMicros?: number | undefined;
 }
 
 interface CollectingRules {
@@ -165,8 +166,8 @@ export class StatisticsManager {
   }
 
   /** Returns the values for planning one statement. */
-  valuesOf({ parameterValues, sqlMode }: PlanRequest): StatementValues {
-    const nowMicros = this.#options.env.clock.nowMicros();
+  valuesOf({ parameterValues, sqlMode, fixedNowMicros }: PlanRequest): StatementValues {
+    const nowMicros = fixedNowMicros ?? this.#options.env.clock.nowMicros();
     return new StatementValues(this, { parameters: parameterValues, sqlMode, nowMicros });
   }
 

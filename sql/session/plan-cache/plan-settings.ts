@@ -145,6 +145,8 @@ export interface PlanRequest {
   readonly parameterTypes: readonly (FieldType | undefined)[];
   /** The parameter values of the first execution, if known. */
   readonly parameterValues?: readonly Datum[] | undefined;
+  /** The time that SET timestamp has given to NOW(). Only estimates may depend on it. */
+  readonly fixedNowMicros?: number | undefined;
   /** Receives the type inferred for a placeholder from its use. It may be called several times for one placeholder. */
   describePlaceholder?(index: number, type: FieldType): void;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
@@ -164,7 +166,11 @@ export function requestPlan(
   settings: PlanSettings,
   functions: Pick<SessionFunctions, 'systemVariable' | 'userVariable'>,
   parameterTypes: readonly (FieldType | undefined)[],
-  { temporaryTables, findBinding }: Pick<PlanRequest, 'temporaryTables' | 'findBinding'>,
+  {
+    temporaryTables,
+    findBinding,
+    fixedNowMicros,
+  }: Pick<PlanRequest, 'temporaryTables' | 'findBinding' | 'fixedNowMicros'>,
 ): PlanRequest {
   let readsBeyondKey = false;
   return {
@@ -174,6 +180,7 @@ export function requestPlan(
     prepared: settings.prepared,
     countFoundRows: settings.countFoundRows,
     parameterTypes,
+    fixedNowMicros,
     needs: [],
     variable: (scope, name) => {
       const known = scope === 'global' ? undefined : settings.variables.get(name.toLowerCase());

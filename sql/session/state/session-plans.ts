@@ -153,6 +153,7 @@ export class SessionPlans {
     return requestPlan(settings, this.#session.functions, parameterTypes, {
       temporaryTables: this.#temporaryTables,
       findBinding: this.#findBinding,
+      fixedNowMicros: Math.round(this.#session.state.number('timestamp') * 1e6) || undefined,
     });
   }
 }
