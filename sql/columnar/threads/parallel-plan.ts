@@ -10,7 +10,7 @@ import {
 } from '../../planning/plan/physical-plan.ts';
 import type { PlanOf } from '../compute/pipeline/fusable.ts';
 import { ExchangePlanner, type Fragment, isDeterministic, type ParallelPlan } from '../exchange-planner.ts';
-import { columnOf, expressionsOf, rowsOf } from '../plan-properties.ts';
+import { expressionsOf, rowsOf } from '../plan-properties.ts';
 import { operatorCost, SPLIT_ROW, START, scanCost, sendingCost } from './operator-costs.ts';
 
 /** What the planning needs to know about the data and the running statement. */
@@ -36,8 +36,6 @@ const MIN_DISTINCT_VALUES = 256;
 const SKEW = 10;
 /** The share of extra time for the blocks that belong to several threads. */
 const STRIPE_ENDS = 0.15;
-/** Statistics can underestimate the distinct values of skewed strings a hundredfold. At least this share is assumed. */
-const MIN_DISTINCT_RATIO = 0.25;
 /** These operators return the same rows in every thread. A group's values, for example, may depend on the order. */
 const REPEATED: ReadonlySet<PhysicalPlan['kind']> = new Set(['scan', 'filter', 'project', 'hash-join']);
 const NO_ROWS: PhysicalPlan = { kind: 'values', columns: [], estimatedRows: 0, rows: [] };
@@ -80,10 +78,7 @@ export class ParallelPlanner extends ExchangePlanner {
     if (plan.kind === 'scan' && plan.isColumnar === true) return scanCost(plan, this.#options.tableRows(plan));
     // The scans below an exchange belong to other nodes.
     if (plan.kind === 'exchange') return 0;
-    return physicalChildren(plan).reduce(
-      (sum, child) => sum + this.#choose(child).time,
-      operatorCost(this.#withLikelyGroups(plan)),
-    );
+    return physicalChildren(plan).reduce((sum, child) => sum + this.#choose(child).time, operatorCost(plan));
   }
 
   protected supports(plan: PhysicalPlan): boolean {
@@ -95,11 +90,11 @@ export class ParallelPlanner extends ExchangePlanner {
     // All threads build the hash table of a join whose right side is broadcast.
     const isRepeated = plan.kind === 'hash-join' && inputs[1]!.role !== 'partitioned';
     const repeated = isRepeated ? operatorCost({ ...plan, left: NO_ROWS }) : 0;
-    return repeated + (operatorCost(this.#withLikelyGroups(plan)) - repeated) / this.#options.threads;
+    return repeated + (operatorCost(plan) - repeated) / this.#options.threads;
   }
 
   protected gatherCost({ plan, original }: Fragment, isPartial: boolean): number {
-    const sending = sendingCost(this.#withLikelyGroups(plan));
+    const sending = sendingCost(plan);
     // Most groups occur in every thread, and once more when they are merged.
     const merging = original.kind === 'aggregate' ? operatorCost({ ...original, child: plan }) : 0;
     return START + (isPartial ? (sending + merging) * this.#options.threads : sending);
@@ -143,27 +138,6 @@ export class ParallelPlanner extends ExchangePlanner {
       children,
       cost: children.reduce((sum, { cost }) => sum + cost, own),
     };
-  }
-
-  /** Returns the plan with a cautious estimate of its groups. Sending many more than expected would be very slow. */
-  #withLikelyGroups<Plan extends PhysicalPlan>(plan: Plan): Plan {
-    if (plan.kind !== 'aggregate' && plan.kind !== 'distinct') return plan;
-    const { child } = plan;
-    const keys = plan.kind === 'distinct' ? child.columns.keys() : plan.groupBy.flatMap((key) => columnOf(key) ?? []);
-    const strings = [...keys].filter((key) => child.columns[key]!.type.class === 'string');
-    const most = Math.min(rowsOf(child), Math.max(0, ...strings.map((key) => this.#valuesBelow(child, key))));
-    return { ...plan, estimatedRows: Math.max(plan.estimatedRows, most * MIN_DISTINCT_RATIO) };
-  }
-
-  /** Returns an upper bound of the distinct values in a column that comes from a scan, and otherwise 0. */
-  #valuesBelow(plan: PhysicalPlan, column: number | undefined): number {
-    if (column === undefined) return 0;
-    if (plan.kind === 'scan') return plan.isColumnar === true ? this.#options.valuesIn(plan, column) : 0;
-    if (plan.kind === 'filter') return this.#valuesBelow(plan.child, column);
-    if (plan.kind === 'project') return this.#valuesBelow(plan.child, columnOf(plan.expressions[column]));
-    if (plan.kind !== 'hash-join') return 0;
-    const width = plan.left.columns.length;
-    return column < width ? this.#valuesBelow(plan.left, column) : this.#valuesBelow(plan.right, column - width);
   }
 
   protected partitionScan(original: PhysicalScan, by: number | undefined): Fragment | undefined {

@@ -39,7 +39,10 @@ export async function buildDistribution(sample: ColumnSample, yieldPoint: YieldP
     if (chosen === undefined || chosen.has(key)) frequent.push({ key, share: count / rows });
     else rest.push(value);
   }
-  return { distinct, nullShare, frequent, ...equiDepth(rest) };
+  // The values that the sample missed lie where its rarest values do.
+  const unseenPerRare = (distinct - counts.distinct) / Math.max(1, counts.inOnePage);
+  const weightOf = (key: string): number => (values.pagesOf(key) === 1 ? 1 + unseenPerRare : 1);
+  return { distinct, nullShare, frequent, ...equiDepth(rest, weightOf) };
 }
 
 function mostFrequent(
@@ -55,8 +58,14 @@ function mostFrequent(
   return new Set(candidates.slice(0, MAX_FREQUENT).map(([key]) => key));
 }
 
-/** Computes the bounds of equi-depth buckets. A value that fills several buckets appears as several bounds. */
-function equiDepth(values: readonly (readonly [string, number])[]): Pick<Distribution, 'bounds' | 'spread'> {
+/**
+ * Computes the bounds of equi-depth buckets. A value that fills several buckets appears as several bounds. `weightOf`
+ * returns the number of the table's values that a sampled one stands for.
+ */
+function equiDepth(
+  values: readonly (readonly [string, number])[],
+  weightOf: (key: string) => number,
+): Pick<Distribution, 'bounds' | 'spread'> {
   const [first] = values;
   if (first === undefined) return { bounds: [], spread: [] };
   let total = 0;
@@ -65,13 +74,15 @@ function equiDepth(values: readonly (readonly [string, number])[]): Pick<Distrib
   const bounds = [first[0]];
   const spread: number[] = [];
   let passed = 0;
-  let begun = 0;
-  for (const [i, [key, count]] of values.entries()) {
+  let weight = 0;
+  const totalWeight = values.reduce((sum, [key]) => sum + weightOf(key), 0);
+  for (const [key, count] of values) {
+    weight += weightOf(key);
     passed += count;
     while (bounds.length <= wanted && passed >= 1 + ((total - 1) * bounds.length) / wanted) {
       bounds.push(key);
-      spread.push((i + 1 - begun) / values.length);
-      begun = i + 1;
+      spread.push(weight / totalWeight);
+      weight = 0;
     }
   }
   return { bounds, spread };

@@ -178,7 +178,8 @@ async function sampleByProbing(sampling: Sampling, rowBytes: number): Promise<Ro
     const place = i === 0 ? sampling.range.start : keySpace.keyOfRow(((i + sampling.random.float()) / count) * rows);
     take(await readPage(sampling, end !== undefined && place <= end ? nextKey(end) : place, perPage));
   }
-  take(keySpace.tail.filter(({ key }) => end === undefined || key > end));
+  // A whole page from the end would make the newest values look like a hundredth of the table.
+  take(keySpace.tail.slice(-1).filter(({ key }) => end === undefined || key > end));
   return {
     pages,
     sampledRows,

@@ -206,3 +206,32 @@ test('a sample estimates the row count of keys on both sides of zero', async () 
     assertWithin(1.1, collected.rows, 20_000, `${negatives} negative keys`);
   }
 });
+
+test('a sample estimates the distinct values of a column in which a few values fill most rows', async () => {
+  const random = new SeededRandom(3);
+  const rows = Array.from({ length: 40_000 }, (_, i) => [
+    i,
+    random.float() < 0.8 ? -(i % 50) - 1 : i,
+    Math.floor(1e6 ** random.float()),
+  ]);
+  const looking = { wantedRows: 3000, expectedRows: rows.length };
+  const { table, collected } = await collectRows([int, int, int], rows.length, (i) => rows[i] ?? [], [], looking);
+  const figures = new CollectedEstimates(table, collected, collected.rows, constantsOnly);
+  for (const offset of [1, 2])
+    assertWithin(
+      1.6,
+      figures.column(offset).distinct,
+      new Set(rows.map((row) => row[offset])).size,
+      `column ${offset}`,
+    );
+});
+
+test('a sample does not overestimate the newest values of an ascending column', async () => {
+  const { table, collected } = await collectRows([int], 30_000, (i) => [i], [], {
+    wantedRows: 2000,
+    expectedRows: 30_000,
+  });
+  const column = new CollectedEstimates(table, collected, collected.rows, constantsOnly).column(0);
+  const rows = column.rowsBetween({ value: constant(29_950), open: false }, undefined);
+  assert.ok(rows > 0 && rows < 100, `${rows} instead of 50`);
+});
