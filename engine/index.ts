@@ -169,6 +169,7 @@ export { type JsonValueOptions, resolveJsonValue } from './expression/functions/
 export { type LikePiece, likeMatcher, likePieces, nameMatcher } from './expression/functions/like.ts';
 export { invalidLogarithm, nearestPower, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
+export { limitValue } from './expression/functions/subquery-checks.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';

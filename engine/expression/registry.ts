@@ -34,6 +34,7 @@ import { spatialPartFunctions } from './functions/spatial-parts.ts';
 import { spatialRelationFunctions } from './functions/spatial-relations.ts';
 import { stringBasicFunctions } from './functions/string-basic.ts';
 import { stringCodecFunctions } from './functions/string-codec.ts';
+import { subqueryCheckFunctions } from './functions/subquery-checks.ts';
 import { userLockFunctions } from './functions/user-locks.ts';
 import { vectorFunctions } from './functions/vector.ts';
 import { xmlFunctions } from './functions/xml.ts';
@@ -49,6 +50,7 @@ for (const definition of [
   ...explicitCastFunctions,
   ...operandCastFunctions,
   ...timestampBoundFunctions,
+  ...subqueryCheckFunctions,
   ...arithmeticFunctions,
   ...comparisonFunctions,
   ...logicFunctions,

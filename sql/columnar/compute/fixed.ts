@@ -8,13 +8,8 @@ import {
   evaluateQuietly,
 } from '../../../engine/index.ts';
 import { isExecutionConstant, rewrite } from '../../planning/plan/expressions.ts';
+import { QUIET_FUNCTIONS } from '../../planning/plan/speculation.ts';
 import { membersReadBy } from './json/read-members.ts';
-
-/**
- * The functions that cannot warn or fail if their arguments do not. The row engine does not mark them as quiet, because
- * they are too slow to evaluate for rows that do not need them.
- */
-const QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'week', 'yearweek', 'hour', 'minute', 'second', 'extract', 'to_days', 'to_seconds', 'datediff', 'timestampdiff', 'date_format', 'unix_timestamp', 'from_unixtime', 'convert_tz', 'lower', 'upper', 'left', 'right', 'substring', 'substring_index', 'json_unquote']); // biome-ignore format: a plain list
 
 /** Returns whether the expression can neither warn nor fail for any row. Constant parts are evaluated to find out. */
 export function raisesNoWarnings(expression: Expression, evaluation: EvaluationContext): boolean {

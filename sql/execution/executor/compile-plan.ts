@@ -12,7 +12,6 @@ import {
   compileExpression,
   compileJsonTable,
   countWarnings,
-  type Datum,
   Distinct,
   type Expression,
   type FieldType,
@@ -21,6 +20,7 @@ import {
   HashAggregation,
   JsonTable,
   Limit,
+  limitValue,
   type Operator,
   Projection,
   RecursiveUnion,
@@ -30,7 +30,6 @@ import {
   Sort,
   Spool,
   StreamingAggregation,
-  sqlErrors,
   TopN,
   UnionAll,
   Values,
@@ -276,17 +275,9 @@ export function compileLimit(count: Expression, offset: Expression | undefined):
   const countOf = compileExpression(count).evaluateRow;
   const offsetOf = offset === undefined ? undefined : compileExpression(offset).evaluateRow;
   return ({ evaluation }) => ({
-    count: rowNumber(countOf(NO_ROW, evaluation)),
-    offset: offsetOf === undefined ? 0 : rowNumber(offsetOf(NO_ROW, evaluation)),
+    count: limitValue(countOf(NO_ROW, evaluation)),
+    offset: offsetOf === undefined ? 0 : limitValue(offsetOf(NO_ROW, evaluation)),
   });
-}
-
-/** Validates the value of `LIMIT ?`. Throws error 1210 for a non-integer and 1690 for a negative number. */
-function rowNumber(value: Datum): number {
-  const rows = Number(value ?? 0);
-  if (!Number.isInteger(rows)) throw sqlErrors.wrongArguments('EXECUTE');
-  if (rows < 0) throw sqlErrors.dataOutOfRange('unsigned integer', 'EXECUTE');
-  return rows;
 }
 
 function foundRowsReporter({ statement }: ExecutionContext, found: FoundRowsOf | undefined): FoundRows | undefined {
@@ -319,8 +310,6 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
   const kind = mode.kind === 'quantified' ? 'any' : mode.kind === 'join' ? (isLeft ? 'left' : 'inner') : mode.kind;
   const test = mode.kind === 'quantified' ? compileExpression(mode.comparison) : undefined;
   const bindings = plan.bindings.map(({ column, slot }) => ({ column, parameter: slot }));
-  const predicate =
-    mode.kind === 'join' && mode.conditions.length > 0 ? compileConjunction(mode.conditions) : undefined;
   const { correlatedCtes, isRepeated, isSteady, placement } = plan;
   const guard = placement?.guard && compileConjunction([placement.guard]);
   const prefetchFor = compileApplyPrefetch(plan, goal === undefined);
@@ -346,8 +335,7 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
       warnings,
       expectedRows: goal?.(context),
     };
-    const apply = new Apply(left(context), test === undefined ? options : { ...options, test }, context.evaluation);
-    return predicate === undefined ? apply : new Filter(apply, predicate, context.evaluation);
+    return new Apply(left(context), test === undefined ? options : { ...options, test }, context.evaluation);
   };
 }
 

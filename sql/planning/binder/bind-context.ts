@@ -199,6 +199,14 @@ export class BindContext {
     return { disabled: String(disabled ?? '').split(','), verifies };
   }
 
+  get locksRows(): boolean {
+    return this.isWrite || this.lockingReads.size > 0;
+  }
+
+  get mixesEngines(): boolean {
+    return this.#environment.isColumnar !== undefined && this.#environment.readsOnlyColumns !== true;
+  }
+
   get environment(): PlanEnvironment {
     return this.#environment;
   }

@@ -38,7 +38,7 @@ import {
 } from './block.ts';
 import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
-import { fullOuterJoin, outerJoin } from './outer-join.ts';
+import { fullOuterJoin, lateralOuterJoin, outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
 import { computedColumn, FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
@@ -429,12 +429,12 @@ function joinPlans(
     case 'inner':
     case 'cross':
     case 'straight': {
-      if (isLateral(reference.right)) return lateralJoin(left, right, false, conditions);
+      if (isLateral(reference.right)) return select(applyPending(lateralJoin(left, right, false), applies), conditions);
       if (applies.length > 0) return select(applyPending(join('inner', left, right, []), applies), conditions);
       return join('inner', left, right, conditions, reference.type === 'straight');
     }
     case 'left':
-      if (isLateral(reference.right)) return lateralJoin(left, right, true, conditions);
+      if (isLateral(reference.right)) return lateralOuterJoin(left, right, conditions, applies);
       return outerJoin(context, left, right, conditions, applies);
     case 'right':
       return outerJoin(context, right, left, conditions, applies);

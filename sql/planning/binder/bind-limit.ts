@@ -12,12 +12,19 @@ import { countOfRows } from './parameter-types.ts';
 /** Returns the plan under its LIMIT clause, if it has one. */
 export function bindLimit(context: BindContext, plan: LogicalPlan, clause: ast.Limit | undefined): LogicalPlan {
   if (clause === undefined) return plan;
-  return limit(plan, rowCount(context, clause.count), clause.offset && rowCount(context, clause.offset));
+  // The count of a subquery decides which joins can replace it, so a cached plan is tied to that literal.
+  const { statement } = context;
+  const isNested = statement !== undefined && !('limit' in statement && statement.limit === clause);
+  return limit(
+    plan,
+    rowCount(context, clause.count, isNested),
+    clause.offset && rowCount(context, clause.offset, false),
+  );
 }
 
-function rowCount(context: BindContext, node: ast.Expression): Expression {
+function rowCount(context: BindContext, node: ast.Expression, isFixed: boolean): Expression {
   if (node.kind === 'integer' || node.kind === 'parameter') {
-    return countOfRows(context, bindLiteral(node, context, false));
+    return countOfRows(context, bindLiteral(node, context, isFixed));
   }
   throw sqlErrors.wrongArguments('LIMIT');
 }

@@ -90,7 +90,7 @@ function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] 
     query.output.map(({ column }) => columnOf(column)),
   );
   const plan: LogicalPlan = { kind: 'max-one-row', child: row, columns: row.columns };
-  binder.applies.push({ mode: { kind: 'join', outer: true, conditions: [] }, plan, output });
+  binder.applies.push({ mode: { kind: 'join', outer: true }, plan, output });
   return output.map(valueColumn);
 }
 

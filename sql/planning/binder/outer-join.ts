@@ -41,8 +41,7 @@ export function outerJoin(
   if (needsPair) {
     const early = ofOuter.filter((one) => !placed.has(one));
     const late = applies.filter((one) => !early.includes(one));
-    const matches = keep(select(applyPending(inner, late), conditions), inner.columns);
-    return lateralJoin(applyPending(outer, early), matches, true);
+    return lateralOuterJoin(applyPending(outer, early), inner, conditions, late);
   }
   const left = computeOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
   const right = computeOperands(
@@ -53,6 +52,16 @@ export function outerJoin(
     uidsOf(left.plan.columns),
   );
   return join('left', left.plan, right.plan, right.conditions);
+}
+
+/** Builds an outer join that evaluates its inner side, including the ON clause, for each outer row. */
+export function lateralOuterJoin(
+  outer: LogicalPlan,
+  inner: LogicalPlan,
+  conditions: readonly Expression[],
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  return lateralJoin(outer, keep(select(applyPending(inner, applies), conditions), inner.columns), true);
 }
 
 /**

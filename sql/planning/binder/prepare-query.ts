@@ -40,6 +40,8 @@ export interface PreparedQuery extends PreparedPlan {
   readonly hasLimit: boolean;
   readonly output: readonly OutputColumn[];
   readonly context: BindContext;
+  /** For a plan on columnar replicas, the plan to run if they cannot be read. */
+  readonly rowStorePlan?: PreparedQuery;
 }
 
 const steps: BinderSteps = { query: bindQuery, view: bindView, mergedView: bindMergedView };
@@ -99,7 +101,7 @@ const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
 /** Optimises a bound plan and its initial subqueries. */
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
-  const locksRows = context.isWrite || context.lockingReads.size > 0;
+  const { locksRows } = context;
   const build = { optimizer: context, ctes, outer: new Map<number, number>(), locksRows };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;

@@ -4,16 +4,20 @@
 
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
-import { columnOf, columnUids, coveredBy, uidsOf } from '../plan/expressions.ts';
-import { uniqueKeys } from '../plan/functional-dependency.ts';
+import { columnOf, columnUids, coveredBy, isExecutionConstant, plainUids, uidsOf } from '../plan/expressions.ts';
+import { isUnique, uniqueKeys } from '../plan/functional-dependency.ts';
 import {
   type CteDefinition,
   childrenOf,
   type DataSource,
   type Join,
+  type Limit,
   type LogicalPlan,
   type Selection,
+  type WindowPlan,
 } from '../plan/logical-plan.ts';
+import { expressionsOf, firstSource } from '../plan/plan-walk.ts';
+import { equiKeys } from './equi-keys.ts';
 import { impliedBy } from './rules/implied-conditions.ts';
 import { originOf, selectivityOf, selectivityOfAll } from './selectivity.ts';
 
@@ -54,7 +58,7 @@ function estimate(plan: LogicalPlan): number {
     case 'join':
       return estimateJoin(plan);
     case 'apply':
-      return estimateRows(plan.left) * (plan.mode.kind === 'join' ? 10 : 1);
+      return estimateRows(plan.left) * (plan.mode.kind === 'join' ? Math.max(1, estimateRows(plan.right)) : 1);
     case 'aggregation':
       return plan.groupBy.length === 0 ? 1 : groups(plan.child, plan.groupBy);
     case 'distinct':
@@ -63,7 +67,10 @@ function estimate(plan: LogicalPlan): number {
       return estimateRows(plan.child) * plan.sets.length;
     case 'limit': {
       const rows = estimateRows(plan.child);
-      return plan.count.kind === 'constant' ? Math.min(rows, Number(plan.count.value)) : Math.min(rows, 100);
+      return Math.min(
+        rows,
+        plan.count.kind === 'constant' ? Number(plan.count.value) : sumOfLimits(plan, [plan.count]),
+      );
     }
     case 'set-operation':
       return plan.children.reduce((rows, child) => rows + estimateRows(child), 0);
@@ -76,6 +83,15 @@ function estimate(plan: LogicalPlan): number {
     default:
       return estimateRows(plan.child);
   }
+}
+
+/** Returns the number of rows that the limit takes from its input, or undefined for all. */
+export function rowGoalOf(plan: Limit): number | undefined {
+  return plan.found === 'all' ? undefined : sumOfLimits(plan, expressionsOf(plan));
+}
+
+function sumOfLimits({ child }: Limit, values: readonly Expression[]): number {
+  return firstSource(child)?.figures.rowsOfLimit(values) ?? UNKNOWN_ROWS;
 }
 
 function estimateDefinition(definition: CteDefinition): number {
@@ -91,10 +107,20 @@ function estimateSelection({ child, conditions }: Selection): number {
   for (const condition of conditions) {
     const [column] = condition.kind === 'call' && condition.name === 'is null' ? condition.args : [];
     const unmatched = column?.kind === 'column' ? unmatchedShare(child, column.index) : undefined;
-    if (unmatched === undefined) others.push(condition);
+    const top = child.kind === 'window' ? topRowsShare(child, condition) : undefined;
+    if (top !== undefined) rows *= top;
+    else if (unmatched === undefined) others.push(condition);
     else rows *= unmatched + (1 - unmatched) * selectivityOf(condition, origins);
   }
   return Math.max(1, rows * selectivityOfAll(others, origins));
+}
+
+/** Returns the selectivity of `ROW_NUMBER() <= n`, or undefined for another condition. */
+function topRowsShare({ child, partitionBy, calls }: WindowPlan, condition: Expression): number | undefined {
+  const [column, count] = condition.kind === 'call' && condition.name === '<=' ? condition.args : [];
+  if (column?.kind !== 'column' || count?.kind !== 'constant' || count.type.class !== 'int') return undefined;
+  if (calls.find(({ uid }) => uid === column.index)?.descriptor.name !== 'row_number') return undefined;
+  return Math.min(1, (groups(child, partitionBy) * Number(count.value)) / Math.max(1, estimateRows(child)));
 }
 
 /** Returns the fraction of rows in which an outer join has filled the column with NULL, or undefined without one. */
@@ -148,6 +174,7 @@ function sidesOf({ left, right }: Join): readonly [JoinSide, JoinSide] {
 function estimateJoin(plan: Join): number {
   const [left, right] = sidesOf(plan);
   if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
+  if (plan.type === 'left' && isUnique(plan.right, plainUids(equiKeys(plan).right))) return left.rows;
   if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
   if (plan.type === 'anti') return Math.max(1, left.rows * unmatchedLeft(left, right, plan.conditions));
   const matching = left.rows * matchingShare(left, right, plan.conditions);
@@ -357,13 +384,31 @@ const MAX_DISTINCT_VALUES: Readonly<Record<string, number>> = {
   'is null': 2,
 };
 
+function maxDistinctValues(expression: Expression): number | undefined {
+  if (expression.kind !== 'call') return undefined;
+  const { name, args } = expression;
+  if (name !== 'case' && name !== 'if') return MAX_DISTINCT_VALUES[name];
+  const results = args.filter((_, i) => i % 2 === 1 || i === args.length - 1);
+  return results.every(isExecutionConstant) ? Math.floor(args.length / 2) + 1 : undefined;
+}
+
+/** Returns the expression by which a projection in `plan` computes a column, or else the expression itself. */
+function definitionOf(expression: Expression, plan: LogicalPlan): Expression {
+  if (expression.kind !== 'column' || columnOrigins(plan).has(expression.index)) return expression;
+  const positionIn = ({ columns }: LogicalPlan): number => columns.findIndex(({ uid }) => uid === expression.index);
+  if (plan.kind === 'projection') return definitionOf(plan.expressions[positionIn(plan)] ?? expression, plan.child);
+  const input = childrenOf(plan).find((child) => positionIn(child) >= 0);
+  return input === undefined ? expression : definitionOf(expression, input);
+}
+
 function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
   const rows = estimateRows(child);
   const origins = columnOrigins(child);
   const bySource = new Map<DataSource, Set<number>>();
   let combinations = 1;
-  for (const expression of groupBy) {
-    const most = expression.kind === 'call' ? MAX_DISTINCT_VALUES[expression.name] : undefined;
+  for (const key of groupBy) {
+    const expression = definitionOf(key, child);
+    const most = maxDistinctValues(expression);
     const columns = [...columnUids(expression)].map((uid) => origins.get(uid));
     if (most !== undefined) {
       combinations *= most;

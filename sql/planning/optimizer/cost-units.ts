@@ -17,14 +17,24 @@ export const LOOKUP_COST = 3;
 /** The extra cost of a key that is not cached. The block that is read for it mostly holds unwanted rows. */
 export const DISK_SEEK_COST = 20;
 /** Reading one row from a columnar replica. */
-export const COLUMNAR_ROW_COST = 0.05;
+export const COLUMNAR_ROW_COST = 0.01;
+/** The cost of an operator of the columnar engine, relative to the same operator of the row engine. */
+export const COLUMNAR_COST_FACTOR = 0.08;
+/** Setting up the loops over one scan of a columnar replica. */
+export const COLUMNAR_SCAN_START_COST = 1500;
+/** Waiting for the replicas to catch up, and sending a query to their process. */
+export const COLUMNAR_QUERY_COST = 12_000;
 /** Receiving one row from the coprocessor of a store, or passing one on to a helper process. */
 export const ROW_TRANSFER_COST = 3;
 /** One read request of a helper process, and its response. */
 export const PROXIED_READ_COST = 130;
+/** The time that the process which holds the replicas waits for a range or a batch of keys from the row store. */
+export const REMOTE_READ_COST = 1000;
 
 /** Evaluating a filter or a projection for one row. */
 export const ROW_EVAL_COST = 0.5;
+/** Testing a condition on one JSON document or geometry, which neither engine can vectorize. */
+export const DOCUMENT_TEST_COST = 2;
 /** Keeping one row in a hash table. */
 export const HASH_BUILD_COST = 1.5;
 /** Probing another table with one row's key, without the cost of the rows that are found. */
@@ -55,4 +65,9 @@ export function scannedRowCost(index: IndexInfo | undefined, isCovering: boolean
 /** The cost of a hash join without that of its inputs and its output. */
 export function hashJoinCost(buildRows: number, probeRows: number): number {
   return buildRows * HASH_BUILD_COST + probeRows;
+}
+
+/** The cost of reads from the row store in a columnar plan. `localCost` is what they would cost in the server. */
+export function remoteReadCost(localCost: number, requests: number): number {
+  return localCost * ROW_TRANSFER_COST + requests * REMOTE_READ_COST;
 }

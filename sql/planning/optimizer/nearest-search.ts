@@ -26,9 +26,9 @@ import {
   touches,
   uidsOf,
 } from '../plan/expressions.ts';
-import type { DataSource, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn, type SortItem } from '../plan/logical-plan.ts';
 import type { NearestSearch, PhysicalScan } from '../plan/physical-plan.ts';
-import { hasSideEffects, mapChildren } from '../plan/plan-walk.ts';
+import { hasSideEffects, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
 import { allowedIndexes, unrangedPath } from './access-path.ts';
 import { choosePath, isNarrowed } from './path-choice.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -105,6 +105,14 @@ export function planNearest(
       bounds: bounds.map((bound) => rewrite(bound, (node) => (sameExpression(node, distance) ? radius : undefined))),
     },
   };
+}
+
+/** Returns whether the plan sorts a table with a vector index by a floating-point value under a LIMIT. */
+export function mayUseVectorIndex(plan: LogicalPlan): boolean {
+  if (childrenOf(plan).some(mayUseVectorIndex)) return true;
+  if (plan.kind !== 'limit' || plan.child.kind !== 'sort') return false;
+  const key = plan.child.items[0]?.expression;
+  return key?.type.class === 'real' && sourcesOf(plan).some(({ table }) => table.indexes.some(isVectorIndex));
 }
 
 /** Descends through the operators for which each row of the table contributes the same, whatever the other rows are. */

@@ -13,7 +13,7 @@ import type {
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import { firstSource, isPipeline } from '../plan/plan-walk.ts';
-import { estimateRows } from './cardinality.ts';
+import { estimateRows, rowGoalOf } from './cardinality.ts';
 import { extremeRowsOf } from './min-max.ts';
 import { planNearest } from './nearest-search.ts';
 import { chooseOrdered, withLimitedBranches } from './ordered-plan.ts';
@@ -168,15 +168,6 @@ function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
   return ordered?.build(context, buildPhysical) ?? sorted(buildPhysical(plan.child, context), plan.items, context);
 }
 
-/** The assumed number of rows that a LIMIT consumes if its values are not known. */
-const UNKNOWN_LIMIT = 100;
-
-/** Returns the number of rows that the limit takes from its input, or undefined for all. */
-function rowGoalOf({ child, count, offset, found }: Limit): number | undefined {
-  if (found === 'all') return undefined;
-  return firstSource(child)?.figures.rowsOfLimit(offset === undefined ? [count] : [count, offset]) ?? UNKNOWN_LIMIT;
-}
-
 /** An index merge collects all its keys first, so a scan may find a few rows sooner, unless it would lock its way there. */
 function isAlreadyStreaming(plan: LogicalPlan): boolean {
   const source = isPipeline(plan) ? firstSource(plan) : undefined;
@@ -187,7 +178,10 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const resolver = new Resolver([], context.outer);
   const count = resolver.expression(plan.count);
   const offset = plan.offset === undefined ? undefined : resolver.expression(plan.offset);
-  const limit = { estimatedRows: Math.round(estimateRows(plan)), count, offset, found: plan.found };
+  const estimatedRows = Math.round(estimateRows(plan));
+  const skipsRows = offset !== undefined || plan.found === 'all';
+  const consumedRows = skipsRows ? (rowGoalOf(plan) ?? estimateRows(plan.child)) : undefined;
+  const limit = { estimatedRows, consumedRows, count, offset, found: plan.found };
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
   const search = planNearest(rows, order, () => rowGoalOf(plan), context);
   if (search !== undefined) {

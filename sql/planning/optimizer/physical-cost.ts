@@ -1,8 +1,21 @@
 /** Adds up the cost of a finished physical plan, in the units of `cost-units.ts`. */
 
-import { type PhysicalLimit, type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
+import type { Expression } from '../../../engine/index.ts';
+import { memoized } from '../plan/memoize.ts';
+import {
+  type PhysicalLimit,
+  type PhysicalPlan,
+  type PhysicalReader,
+  type PhysicalScan,
+  physicalChildren,
+} from '../plan/physical-plan.ts';
 import { hasWholeKeys } from './access-path.ts';
 import {
+  APPLY_ROW_COST,
+  COLUMNAR_COST_FACTOR,
+  COLUMNAR_ROW_COST,
+  COLUMNAR_SCAN_START_COST,
+  DOCUMENT_TEST_COST,
   HASH_BUILD_COST,
   HASH_PROBE_COST,
   hashJoinCost,
@@ -12,13 +25,17 @@ import {
   ROW_EVAL_COST,
   ROW_TRANSFER_COST,
   SEEK_COST,
+  SUBPLAN_START_COST,
   scannedRowCost,
   sortCost,
 } from './cost-units.ts';
+import { spatialRelation } from './spatial-conditions.ts';
 
 export interface PlanCost {
   readonly total: number;
-  /** The rows that the plan reads from storage, and the number of scans and point reads that it starts for them. */
+  /** The work of the stores' coprocessors, which is not part of `total`. */
+  readonly pushedDown: number;
+  /** The rows that the plan reads from the row store, and the number of scans and point reads that it starts for them. */
   readonly rowsRead: number;
   readonly reads: number;
 }
@@ -30,9 +47,9 @@ export interface CurrentEstimates {
   limitedRows(limit: PhysicalLimit): number;
 }
 
-const AS_PLANNED: CurrentEstimates = {
+export const AS_PLANNED: CurrentEstimates = {
   scannedRows: ({ estimatedRows }) => estimatedRows,
-  limitedRows: ({ estimatedRows }) => estimatedRows,
+  limitedRows: ({ consumedRows, estimatedRows }) => consumedRows ?? estimatedRows,
 };
 
 export class PhysicalCosts {
@@ -56,17 +73,25 @@ export class PhysicalCosts {
     switch (plan.kind) {
       case 'point-get':
         return reading(1, 1);
-      case 'scan':
-        return reading(this.#estimates.scannedRows(plan), scannedRowCost(plan.index, plan.covering));
+      case 'scan': {
+        const rows = this.#estimates.scannedRows(plan);
+        const testing = documentTestCost(plan, rows);
+        if (plan.isColumnar === true)
+          return sumCosts([], COLUMNAR_SCAN_START_COST + rows * COLUMNAR_ROW_COST + testing);
+        return sumCosts([reading(rows, scannedRowCost(plan.index, plan.covering))], testing);
+      }
       case 'reader':
-        return reading(plan.estimatedRows, ROW_TRANSFER_COST);
-      case 'apply':
-        return sumCosts([
-          this.of(plan.left),
-          times(this.of(plan.right), plan.isRepeated ? plan.left.estimatedRows : 1),
-        ]);
+        return {
+          ...reading(plan.estimatedRows, ROW_TRANSFER_COST),
+          pushedDown: this.of(plan.scan).total * pushedShare(plan),
+        };
+      case 'apply': {
+        const runs = plan.isRepeated ? outputRows(plan.left) : 1;
+        const own = runs * (plan.right.kind === 'point-get' ? APPLY_ROW_COST : SUBPLAN_START_COST);
+        return sumCosts([this.of(plan.left), times(this.of(plan.right), runs)], own);
+      }
       case 'index-join': {
-        const { estimatedRows: probes } = plan.left;
+        const probes = outputRows(plan.left);
         const lookups = times(this.of(plan.right), probes);
         // Unique keys are fetched in batches instead of with one scan each.
         return sumCosts(
@@ -78,29 +103,63 @@ export class PhysicalCosts {
         return sumCosts(plan.plan === undefined ? [] : [this.of(plan.plan)]);
       case 'limit': {
         const share = isStreaming(plan.child)
-          ? this.#estimates.limitedRows(plan) / Math.max(1, plan.child.estimatedRows)
+          ? this.#estimates.limitedRows(plan) / Math.max(1, outputRows(plan.child))
           : 1;
-        return times(this.of(plan.child), Math.min(1, share));
+        const cost = times(this.of(plan.child), Math.min(1, share));
+        // Stopping early does not save the start of the scan.
+        const total = Math.max(cost.total, runsOnColumns(plan) ? COLUMNAR_SCAN_START_COST : 0);
+        return { ...cost, total, reads: Math.ceil(cost.reads) };
       }
       default:
         return sumCosts(
           physicalChildren(plan).map((child) => this.of(child)),
-          operatorCost(plan),
+          operatorCost(plan) * (runsOnColumns(plan) ? COLUMNAR_COST_FACTOR : 1),
         );
     }
   }
 }
 
+/** Returns the estimated number of rows that the plan returns. */
+export function outputRows(plan: PhysicalPlan): number {
+  // The estimates of these operators do not include the conditions of a scan below them.
+  if (plan.kind === 'project' || plan.kind === 'sort' || plan.kind === 'window') return outputRows(plan.child);
+  return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
+}
+
+/** Other conditions are assumed to be tested first, and to leave few further rows. */
+function documentTestCost(scan: PhysicalScan, rows: number): number {
+  if (!scan.conditions.some(readsDocument)) return 0;
+  return (scan.conditions.every(readsDocument) ? rows : outputRows(scan)) * DOCUMENT_TEST_COST;
+}
+
+function readsDocument(expression: Expression): boolean {
+  if (expression.kind !== 'call') return expression.kind === 'column' && expression.type.class === 'json';
+  return spatialRelation(expression) !== undefined || expression.args.some(readsDocument);
+}
+
+/** Returns the share of a scan that the stores read before a pushed-down LIMIT stops them. */
+function pushedShare({ dag, lookup, scan, estimatedRows }: PhysicalReader): number {
+  const stopsEarly = lookup?.limit !== undefined || dag.executors.some(({ kind }) => kind === 'limit');
+  return stopsEarly ? Math.min(1, estimatedRows / Math.max(1, outputRows(scan))) : 1;
+}
+
+const columnarPlans = new WeakMap<PhysicalPlan, boolean>();
+
+/** Returns whether the operator belongs to a pipeline that starts at a columnar replica. */
+function runsOnColumns(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'scan') return plan.isColumnar === true;
+  if (plan.kind === 'apply' || plan.kind === 'index-join' || plan.kind === 'recursive-cte') return false;
+  return memoized(columnarPlans, plan, () => physicalChildren(plan).some(runsOnColumns));
+}
+
 /** The cost of an operator without that of its inputs. */
 function operatorCost(plan: PhysicalPlan): number {
-  const rows = physicalChildren(plan).reduce((all, child) => all + child.estimatedRows, 0);
+  const rows = physicalChildren(plan).reduce((all, child) => all + outputRows(child), 0);
   switch (plan.kind) {
     case 'hash-join':
-      return hashJoinCost(plan.right.estimatedRows, plan.left.estimatedRows) + plan.estimatedRows * JOIN_OUTPUT_COST;
+      return hashJoinCost(outputRows(plan.right), outputRows(plan.left)) + plan.estimatedRows * JOIN_OUTPUT_COST;
     case 'loop-join':
-      return (
-        plan.left.estimatedRows * plan.right.estimatedRows * PAIR_COMPARE_COST + plan.estimatedRows * JOIN_OUTPUT_COST
-      );
+      return outputRows(plan.left) * outputRows(plan.right) * PAIR_COMPARE_COST + plan.estimatedRows * JOIN_OUTPUT_COST;
     case 'aggregate':
       return (rows + plan.estimatedRows) * HASH_BUILD_COST;
     case 'top-n':
@@ -112,12 +171,12 @@ function operatorCost(plan: PhysicalPlan): number {
     case 'set-operation':
       return rows * (HASH_BUILD_COST + ROW_BUFFER_COST);
     default:
-      return Math.max(rows, plan.estimatedRows) * ROW_EVAL_COST;
+      return Math.max(rows, outputRows(plan)) * ROW_EVAL_COST;
   }
 }
 
 function reading(rows: number, rowCost: number): PlanCost {
-  return { total: SEEK_COST + rows * rowCost, rowsRead: rows, reads: 1 };
+  return { total: SEEK_COST + rows * rowCost, pushedDown: 0, rowsRead: rows, reads: 1 };
 }
 
 function readsWholeKeys(plan: PhysicalPlan): boolean {
@@ -134,18 +193,19 @@ function isStreaming(plan: PhysicalPlan): boolean {
   return plan.kind === 'scan' || plan.kind === 'reader' || (plan.kind === 'apply' && isStreaming(plan.left));
 }
 
-function times({ total, rowsRead, reads }: PlanCost, factor: number): PlanCost {
-  return { total: total * factor, rowsRead: rowsRead * factor, reads: reads * factor };
+function times({ total, pushedDown, rowsRead, reads }: PlanCost, factor: number): PlanCost {
+  return { total: total * factor, pushedDown: pushedDown * factor, rowsRead: rowsRead * factor, reads: reads * factor };
 }
 
 export function sumCosts(costs: readonly PlanCost[], own = 0): PlanCost {
   return costs.reduce(
-    (all, { total, rowsRead, reads }) => ({
+    (all, { total, pushedDown, rowsRead, reads }) => ({
       total: all.total + total,
+      pushedDown: all.pushedDown + pushedDown,
       rowsRead: all.rowsRead + rowsRead,
       reads: all.reads + reads,
     }),
-    { total: own, rowsRead: 0, reads: 0 },
+    { total: own, pushedDown: 0, rowsRead: 0, reads: 0 },
   );
 }
 

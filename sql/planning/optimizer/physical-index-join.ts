@@ -134,7 +134,7 @@ export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildConte
   const built = buildInner(inner, left, context, build);
   return {
     kind: 'apply',
-    mode: { kind: 'join', outer: plan.type === 'left', conditions: [] },
+    mode: { kind: 'join', outer: plan.type === 'left' },
     columns: outputColumns(plan, left, built.right),
     estimatedRows: Math.round(estimateRows(plan)),
     left,

@@ -31,6 +31,11 @@ export function columnUids(expression: Expression, into = new Set<number>()): Se
   return into;
 }
 
+/** Returns the uids of those expressions that are columns. */
+export function plainUids(expressions: readonly Expression[]): Set<number> {
+  return new Set(expressions.flatMap((expression) => (expression.kind === 'column' ? [expression.index] : [])));
+}
+
 export function uidsOf(columns: readonly PlanColumn[]): Set<number> {
   const uids = new Set<number>();
   for (const column of columns) uids.add(column.uid);
@@ -66,6 +71,15 @@ export function rewrite(expression: Expression, replace: (node: Expression) => E
 
 export function substituteColumns(expression: Expression, byUid: ReadonlyMap<number, Expression>): Expression {
   return rewrite(expression, (node) => (node.kind === 'column' ? byUid.get(node.index) : undefined));
+}
+
+/** Returns a function that replaces each column among `from` by the column at the same position of `to`. */
+export function renaming(from: readonly Expression[], to: readonly PlanColumn[]): ExpressionMap {
+  const uids = new Map(from.flatMap((old, i) => (old.kind === 'column' ? [[old.index, to[i]?.uid] as const] : [])));
+  return (expression) =>
+    rewrite(expression, (node) =>
+      node.kind === 'column' ? { ...node, index: uids.get(node.index) ?? node.index } : undefined,
+    );
 }
 
 /** Returns whether two expressions have the same structure. `expression-index.ts` has the matching hash function. */

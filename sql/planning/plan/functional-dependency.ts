@@ -228,11 +228,12 @@ export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expressi
 }
 
 /** Returns whether the comparison uses the same notion of equality as keys and grouping do. */
-function isSameOrder({ type: left }: Expression, { type: right }: Expression): boolean {
+export function isSameOrder({ type: left }: Expression, { type: right }: Expression): boolean {
   return left.class === right.class && left.collation === right.collation;
 }
 
-function isUnique(plan: LogicalPlan, fixed: ReadonlySet<number>): boolean {
+/** Returns whether no two rows of the plan are equal in all of the columns `fixed`. */
+export function isUnique(plan: LogicalPlan, fixed: ReadonlySet<number>): boolean {
   switch (plan.kind) {
     case 'data-source': {
       const offsets = new Set(plan.columns.flatMap(({ uid }, i) => (fixed.has(uid) ? [plan.offsets[i]] : [])));

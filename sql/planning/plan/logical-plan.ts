@@ -184,6 +184,8 @@ export interface Projection {
   readonly child: LogicalPlan;
   readonly columns: readonly PlanColumn[];
   readonly expressions: readonly Expression[];
+  /** The computed columns may fail for other rows than those of `child`, so no condition on them is pushed down. */
+  readonly isFixed?: boolean;
 }
 
 export type JoinType = 'inner' | 'left' | 'semi' | 'anti' | 'null-aware-anti';
@@ -200,6 +202,8 @@ export interface Join {
   readonly columns: readonly PlanColumn[];
   readonly conditions: readonly Expression[];
   readonly straight: boolean;
+  /** It is straight because the optimizer has chosen its sides, not because the statement says so. */
+  readonly isReordered?: boolean;
 }
 
 export type ApplyMode =
@@ -210,7 +214,7 @@ export type ApplyMode =
   /** Appends TRUE, FALSE or NULL: whether `comparison` (over left and right columns) is true for any row of `right`. */
   | { readonly kind: 'quantified'; readonly comparison: Expression }
   /** A lateral derived table: each left row joined with the rows `right` has for it. */
-  | { readonly kind: 'join'; readonly outer: boolean; readonly conditions: readonly Expression[] }
+  | { readonly kind: 'join'; readonly outer: boolean }
   /** Like `result`, for a subquery or call that must be evaluated at this point, and so never becomes a join. */
   | ({ readonly kind: 'in-place'; readonly result: ApplyMode } & Placement);
 

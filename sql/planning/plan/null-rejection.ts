@@ -27,9 +27,17 @@ const STRICT: ReadonlySet<string> = new Set([
   'concat',
   'lower',
   'upper',
+  'round',
+  'left',
+  'right',
+  'substring',
+  'substring_index',
+  'json_extract',
+  'json_unquote',
 ]);
 
-function isNullWhenNull(expression: Expression, uids: ReadonlySet<number>): boolean {
+/** Returns whether the expression is NULL if all of the columns are. */
+export function isNullWhenNull(expression: Expression, uids: ReadonlySet<number>): boolean {
   if (expression.kind === 'column') return uids.has(expression.index);
   if (expression.kind !== 'call') return false;
   if (STRICT.has(expression.name)) return expression.args.some((arg) => isNullWhenNull(arg, uids));

@@ -12,6 +12,9 @@ export const OPTIMIZER_RULES = [
   'eager_aggregation',
   'column_pruning',
   'loose_index_scan',
+  'subquery_lookups',
+  'table_lookups',
+  'early_evaluation',
 ] as const;
 
 export type OptimizerRule = (typeof OPTIMIZER_RULES)[number];

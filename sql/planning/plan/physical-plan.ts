@@ -403,6 +403,8 @@ export interface PhysicalLimit extends PhysicalUnary {
   readonly count: Expression;
   readonly offset: Expression | undefined;
   readonly found: FoundRowsOf | undefined;
+  /** The estimated number of rows that it takes from its input, if that is more than it returns. */
+  readonly consumedRows?: number | undefined;
 }
 
 export interface PhysicalDistinct extends PhysicalUnary {

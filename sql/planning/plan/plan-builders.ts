@@ -1,7 +1,7 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
 import { type Expression, fieldTypes, roundedToDeclaredScale } from '../../../engine/index.ts';
-import { columnOf } from './expressions.ts';
+import { columnOf, uidsOf } from './expressions.ts';
 import type {
   Apply,
   ApplyMode,
@@ -50,6 +50,21 @@ export function keep(child: LogicalPlan, columns: readonly PlanColumn[]): Projec
   return project(child, columns, columns.map(columnOf));
 }
 
+/** Appends computed columns, which replace the child's columns with the same uids. For `isFixed`, see `Projection`. */
+export function withColumns(
+  child: LogicalPlan,
+  computed: ReadonlyMap<PlanColumn, Expression>,
+  isFixed = false,
+): LogicalPlan {
+  if (computed.size === 0) return child;
+  const replaced = uidsOf([...computed.keys()]);
+  const passed = child.columns.filter(({ uid }) => !replaced.has(uid));
+  return {
+    ...project(child, [...passed, ...computed.keys()], [...passed.map(columnOf), ...computed.values()]),
+    isFixed,
+  };
+}
+
 export function join(
   type: JoinType,
   left: LogicalPlan,
@@ -75,13 +90,8 @@ export function apply(left: LogicalPlan, right: LogicalPlan, mode: ApplyMode, ou
   return { kind: 'apply', mode, left, right, columns: [...left.columns, ...output] };
 }
 
-export function lateralJoin(
-  left: LogicalPlan,
-  right: LogicalPlan,
-  outer: boolean,
-  conditions: readonly Expression[] = [],
-): Apply {
-  return apply(left, right, { kind: 'join', outer, conditions }, right.columns);
+export function lateralJoin(left: LogicalPlan, right: LogicalPlan, outer: boolean): Apply {
+  return apply(left, right, { kind: 'join', outer }, right.columns);
 }
 
 export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]): LogicalPlan {

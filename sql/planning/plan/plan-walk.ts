@@ -1,14 +1,16 @@
 /** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
 import { type Expression, isPure, type WindowDescriptor } from '../../../engine/index.ts';
-import { callsWithSideEffects, type ExpressionMap, forEachColumn } from './expressions.ts';
+import { callsWithSideEffects, type ExpressionMap, forEachColumn, isVolatile, rewrite, uidsOf } from './expressions.ts';
 import {
   type Aggregation,
+  type Apply,
   type ApplyMode,
   type CteDefinition,
   childrenOf,
   type DataSource,
   type FrameBound,
+  type Join,
   type LogicalPlan,
   type PlanColumn,
   type SortItem,
@@ -66,6 +68,13 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
   }
 }
 
+export function withLeft<Plan extends Join | Apply>(plan: Plan, left: LogicalPlan): Plan {
+  if (left === plan.left) return plan;
+  const columns =
+    plan.kind === 'join' ? joinColumns(plan.type, left, plan.right) : [...left.columns, ...ownColumns(plan, plan.left)];
+  return { ...plan, left, columns };
+}
+
 /** Returns the columns that a node appends to those of its input. */
 function ownColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
   return plan.columns.slice(input.columns.length);
@@ -121,11 +130,10 @@ function sortKeys(items: readonly SortItem[]): readonly Expression[] {
   return items.map((item) => item.expression);
 }
 
-function modeExpressions(mode: ApplyMode): readonly Expression[] {
+export function modeExpressions(mode: ApplyMode): readonly Expression[] {
   if (mode.kind === 'in-place')
     return [...(mode.guard === undefined ? [] : [mode.guard]), ...modeExpressions(mode.result)];
-  if (mode.kind === 'quantified') return [mode.comparison];
-  return mode.kind === 'join' ? mode.conditions : [];
+  return mode.kind === 'quantified' ? [mode.comparison] : [];
 }
 
 function frameExpressions(frame: WindowFrame | undefined): readonly Expression[] {
@@ -149,6 +157,18 @@ export function isPipeline(plan: LogicalPlan): boolean {
   return plan.kind === 'selection' || plan.kind === 'projection' ? isPipeline(plan.child) : plan.kind === 'data-source';
 }
 
+/** Returns whether the plan only filters, projects and joins stored tables. */
+export function isSelectProjectJoin(plan: LogicalPlan): boolean {
+  const { kind } = plan;
+  const isKnown = kind === 'data-source' || kind === 'selection' || kind === 'projection' || kind === 'join';
+  return isKnown && childrenOf(plan).every(isSelectProjectJoin);
+}
+
+/** Returns the stored tables that a plan reads, also through CTEs. */
+export function sourcesOf(plan: LogicalPlan): readonly DataSource[] {
+  return [...nodesOf(plan)].filter((node) => node.kind === 'data-source');
+}
+
 /** Returns the first stored table that a plan reads. */
 export function firstSource(plan: LogicalPlan): DataSource | undefined {
   for (const node of nodesOf(plan)) if (node.kind === 'data-source') return node;
@@ -166,6 +186,13 @@ export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
 export function hasSideEffects(plan: LogicalPlan): boolean {
   for (const node of nodesOf(plan))
     if (isNondeterministicCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
+  return false;
+}
+
+/** Returns whether a plan calls a stored or volatile function, so that it matters when and how often it runs. */
+export function hasVolatileCalls(plan: LogicalPlan): boolean {
+  for (const node of nodesOf(plan))
+    if (node.kind === 'stored-call' || expressionsOf(node).some(isVolatile)) return true;
   return false;
 }
 
@@ -248,8 +275,7 @@ export function mapOwnExpressions(plan: LogicalPlan, map: ExpressionMap): Logica
 export function mapMode(mode: ApplyMode, map: ExpressionMap): ApplyMode {
   if (mode.kind === 'in-place')
     return { ...mode, result: mapMode(mode.result, map), guard: mode.guard && map(mode.guard) };
-  if (mode.kind === 'quantified') return { ...mode, comparison: map(mode.comparison) };
-  return mode.kind === 'join' ? { ...mode, conditions: mode.conditions.map(map) } : mode;
+  return mode.kind === 'quantified' ? { ...mode, comparison: map(mode.comparison) } : mode;
 }
 
 export function mapWindow<T extends WindowClauses>(window: T, map: ExpressionMap): T {
@@ -276,4 +302,25 @@ function mapFrame(frame: WindowFrame | undefined, map: ExpressionMap): WindowFra
 /** Returns whether a plan reads any of the given columns of an outer query. */
 export function refersTo(plan: LogicalPlan, outer: ReadonlySet<number>): boolean {
   return [...freeUids(plan)].some((uid) => outer.has(uid));
+}
+
+export function isCorrelated({ left, right }: Apply): boolean {
+  return refersTo(right, uidsOf(left.columns));
+}
+
+/** Copies a plan. References to outer columns, and the definitions of CTEs, stay as they are. */
+export function withNewUids(plan: LogicalPlan, nextUid: () => number): LogicalPlan {
+  const uids = new Map<number, number>();
+  for (const { columns } of nodesOf(plan)) for (const { uid } of columns) if (!uids.has(uid)) uids.set(uid, nextUid());
+  const renumbered = <T extends { readonly uid: number }>(old: T): T => ({ ...old, uid: uids.get(old.uid) ?? old.uid });
+  const expression = (old: Expression): Expression =>
+    rewrite(old, (node) =>
+      node.kind === 'column' ? { ...node, index: uids.get(node.index) ?? node.index } : undefined,
+    );
+  const copy = (old: LogicalPlan): LogicalPlan => {
+    const node = { ...mapOwnExpressions(mapChildren(old, copy), expression), columns: old.columns.map(renumbered) };
+    if (node.kind === 'aggregation') return { ...node, aggregates: node.aggregates.map(renumbered) };
+    return node.kind === 'window' ? { ...node, calls: node.calls.map(renumbered) } : node;
+  };
+  return copy(plan);
 }

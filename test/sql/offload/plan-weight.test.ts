@@ -13,7 +13,7 @@ function prepared(plan: object): PreparedPlan {
 function scan(isWhole: boolean): object {
   const low = isWhole ? undefined : { expression: FIRST, open: false };
   const ranges = { points: [], low, high: undefined, condition: undefined };
-  return { kind: 'scan', table: { id: 7, indexes: [] }, ranges, estimatedRows: 100 };
+  return { kind: 'scan', conditions: [], table: { id: 7, indexes: [] }, ranges, estimatedRows: 100 };
 }
 
 function sort(child: object): object {

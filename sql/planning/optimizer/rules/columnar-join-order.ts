@@ -137,7 +137,7 @@ function joinedRows(left: Part, right: Part, between: readonly Edge[]): number {
 function joinedPart(left: Part, right: Part, edges: readonly Edge[]): Part {
   const between = edgesBetween(edges, left.inputs, right.inputs);
   const conditions = between.flatMap(({ expressions }) => expressions);
-  const plan = join(right.type, left.plan, right.plan, conditions, right.type === 'inner');
+  const plan = { ...join(right.type, left.plan, right.plan, conditions, right.type === 'inner'), isReordered: true };
   return { inputs: left.inputs | right.inputs, plan, type: 'inner', rows: joinedRows(left, right, between) };
 }
 

@@ -1,17 +1,19 @@
 /**
- * Subquery decorrelation. An Apply becomes a join if the subquery references the outer row only in plain filter
- * conditions. EXISTS and IN become semi joins, and NOT EXISTS and NOT IN become anti joins. The rule matches a
- * Selection over Apply operators, which is what the binder produces for WHERE and HAVING.
+ * Turns EXISTS and IN into semi joins, and NOT EXISTS and NOT IN into anti joins, if the correlated part of the subquery
+ * only filters, projects and joins. No cost is compared, because such a join can still look up each outer row. The rule
+ * matches a Selection over Apply operators, which is what the binder produces for WHERE and HAVING.
  */
 
 import { type Expression, fieldTypes } from '../../../../engine/index.ts';
-import { columnOf, columnUids, conjuncts, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
+import { columnUids, conjuncts, substituteColumns, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, JoinType, LogicalPlan, Selection } from '../../plan/logical-plan.ts';
-import { join, project, select } from '../../plan/plan-builders.ts';
-import { expressionsOf, mapChildren, mapOwnExpressions, nodesOf, refersTo } from '../../plan/plan-walk.ts';
+import { join, select } from '../../plan/plan-builders.ts';
+import { expressionsOf, mapChildren, mapOwnExpressions, nodesOf, withLeft } from '../../plan/plan-walk.ts';
+import { Flattener, stripForExists } from '../decorrelation/flattener.ts';
+import type { OptimizerContext } from '../optimizer-context.ts';
 import { pruneColumns } from './column-pruning.ts';
 
-export function decorrelate(plan: LogicalPlan): LogicalPlan {
+export function decorrelate(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   let readers: ReadonlyMap<number, number> | undefined;
   const hasOneReader = (mark: number): boolean => {
     readers ??= countReaders(pruneColumns(plan));
@@ -22,7 +24,7 @@ export function decorrelate(plan: LogicalPlan): LogicalPlan {
     const rebuilt = mapChildren(node, visit);
     // An expression whose own result is never used may still name a column that a join has replaced.
     const valid = removed.size === 0 ? rebuilt : mapOwnExpressions(rebuilt, (own) => substituteColumns(own, removed));
-    return valid.kind === 'selection' ? decorrelateSelection(valid, hasOneReader, removed) : valid;
+    return valid.kind === 'selection' ? decorrelateSelection(valid, hasOneReader, removed, context) : valid;
   };
   return visit(plan);
 }
@@ -45,17 +47,17 @@ function decorrelateSelection(
   selection: Selection,
   hasOneReader: (mark: number) => boolean,
   removed: Map<number, Expression>,
+  context: OptimizerContext,
 ): LogicalPlan {
   let conditions: readonly Expression[] = selection.conditions;
   const convert = (plan: LogicalPlan): LogicalPlan => {
     if (plan.kind !== 'apply' || plan.mode.kind === 'scalar' || plan.mode.kind === 'join') return plan;
-    const left = convert(plan.left);
     // An inner Apply that became a join no longer outputs its result column.
-    const kept: Apply = { ...plan, left, columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)] };
+    const kept = withLeft(plan, convert(plan.left));
     const mark = plan.columns.at(-1)?.uid ?? -1;
     const use = findUse(conditions, mark);
     if (use === undefined || !hasOneReader(mark)) return kept;
-    const joined = toJoin(plan, left, use.negated);
+    const joined = toJoin(kept, use.negated, context);
     if (joined === undefined) return kept;
     conditions = conditions.filter((condition) => condition !== use.condition);
     removed.set(mark, { kind: 'constant', value: use.negated ? 0 : 1, type: fieldTypes.boolean() });
@@ -83,89 +85,22 @@ export function findUse(conditions: readonly Expression[], mark: number): MarkUs
   return only.args[0]?.kind === 'column' ? { condition: only, negated: true } : undefined;
 }
 
-function toJoin(apply: Apply, left: LogicalPlan, negated: boolean): LogicalPlan | undefined {
-  const { mode } = apply;
-  if (mode.kind === 'exists') {
-    const inner = hoist(stripForExists(apply.right), left);
-    if (inner === undefined) return undefined;
-    return join(negated ? 'anti' : 'semi', left, inner.plan, inner.conditions);
-  }
-  if (mode.kind !== 'quantified') return undefined;
-  const inner = hoist(apply.right, left);
+function toJoin({ mode, left, right }: Apply, negated: boolean, context: OptimizerContext): LogicalPlan | undefined {
+  if (mode.kind !== 'exists' && mode.kind !== 'quantified') return undefined;
+  const inner = new Flattener(uidsOf(left.columns), context).flatten(
+    mode.kind === 'exists' ? stripForExists(right) : right,
+  );
   if (inner === undefined) return undefined;
-  const comparison = conjuncts(mode.comparison);
-  const type: JoinType = negated ? antiType(mode.comparison) : 'semi';
-  const isEquality = mode.comparison.kind === 'call' && mode.comparison.name === '=';
-  if (type === 'null-aware-anti' && (!isEquality || inner.conditions.length > 0)) return undefined;
-  return join(type, left, inner.plan, [...comparison, ...inner.conditions]);
+  if (mode.kind === 'exists') return join(negated ? 'anti' : 'semi', left, inner.plan, inner.conditions);
+  const comparison = substituteColumns(mode.comparison, inner.values);
+  const type: JoinType = negated ? antiType(comparison) : 'semi';
+  const isEquality = comparison.kind === 'call' && comparison.name === '=';
+  if (type === 'null-aware-anti' && (!isEquality || inner.conditions.length > 0 || inner.values.size > 0))
+    return undefined;
+  return join(type, left, inner.plan, [...conjuncts(comparison), ...inner.conditions]);
 }
 
 /** NOT IN over columns that cannot be NULL is a plain anti join. */
 function antiType(comparison: Expression): JoinType {
   return comparison.type.nullable ? 'null-aware-anti' : 'anti';
-}
-
-/** Removes the operators that do not affect EXISTS: projection, sort, DISTINCT and a positive LIMIT. */
-export function stripForExists(plan: LogicalPlan): LogicalPlan {
-  switch (plan.kind) {
-    case 'projection':
-    case 'sort':
-    case 'distinct':
-      return stripForExists(plan.child);
-    case 'limit': {
-      const isPlain = plan.offset === undefined && plan.count.kind === 'constant' && plan.count.value !== 0;
-      return isPlain ? stripForExists(plan.child) : plan;
-    }
-    default:
-      return plan;
-  }
-}
-
-interface Hoisted {
-  readonly plan: LogicalPlan;
-  readonly conditions: readonly Expression[];
-}
-
-/**
- * Pulls the conditions that reference `left` out of the subquery. Returns undefined if the subquery references it in
- * another way, or if they cannot move past a grouping, limit or outer join.
- */
-function hoist(plan: LogicalPlan, left: LogicalPlan): Hoisted | undefined {
-  const outer = uidsOf(left.columns);
-  const conditions: Expression[] = [];
-  const hoistCorrelated = (own: readonly Expression[]): Expression[] => {
-    conditions.push(...own.filter((condition) => touches(condition, outer)));
-    return own.filter((condition) => !touches(condition, outer));
-  };
-  const strip = (node: LogicalPlan): LogicalPlan | undefined => {
-    if (!refersTo(node, outer)) return node;
-    switch (node.kind) {
-      case 'selection': {
-        const child = strip(node.child);
-        return child && select(child, hoistCorrelated(node.conditions));
-      }
-      case 'data-source':
-        return { ...node, conditions: hoistCorrelated(node.conditions) };
-      case 'projection': {
-        const child = strip(node.child);
-        if (child === undefined || node.expressions.some((expression) => touches(expression, outer))) return undefined;
-        const known = uidsOf(node.columns);
-        const missing = child.columns.filter((column) => !known.has(column.uid));
-        return project(child, [...node.columns, ...missing], [...node.expressions, ...missing.map(columnOf)]);
-      }
-      case 'join': {
-        if (node.type !== 'inner') return undefined;
-        const leftChild = strip(node.left);
-        const rightChild = strip(node.right);
-        if (leftChild === undefined || rightChild === undefined) return undefined;
-        return join('inner', leftChild, rightChild, hoistCorrelated(node.conditions), node.straight);
-      }
-      case 'sort':
-        return strip(node.child);
-      default:
-        return undefined;
-    }
-  };
-  const stripped = strip(plan);
-  return stripped === undefined ? undefined : { plan: stripped, conditions };
 }

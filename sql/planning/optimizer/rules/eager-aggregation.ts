@@ -74,9 +74,9 @@ function pushdownTargets(
   above: readonly Expression[],
   calls: readonly AggregateCall[],
 ): PushdownTarget[] {
-  if (plan.kind !== 'join' || plan.type !== 'inner') return [];
+  if (plan.kind !== 'join' || (plan.type !== 'inner' && plan.type !== 'left')) return [];
   const needed = [...above, ...plan.conditions];
-  return [plan.left, plan.right].flatMap((input) => {
+  return (plan.type === 'inner' ? [plan.left, plan.right] : [plan.left]).flatMap((input) => {
     const own = uidsOf(input.columns);
     const others = calls.filter((call) => !isComputedIn(own, call)).map(({ descriptor }) => descriptor);
     if (others.some(({ name, args }) => !IDEMPOTENT.has(name) || args.some((arg) => touches(arg, own)))) return [];

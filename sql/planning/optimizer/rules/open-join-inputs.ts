@@ -93,7 +93,7 @@ class JoinFlattener {
     const own = uidsOf(columns);
     this.moved.push((rows) => {
       const others = rows.columns.filter(({ uid }) => !own.has(uid));
-      return project(rows, [...others, ...columns], [...others.map(columnOf), ...expressions]);
+      return { ...plan, ...project(rows, [...others, ...columns], [...others.map(columnOf), ...expressions]) };
     });
     return child;
   }

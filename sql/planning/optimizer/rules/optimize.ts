@@ -10,13 +10,15 @@ import { verifyRewrite } from '../plan-verifier.ts';
 import { pruneColumns } from './column-pruning.ts';
 import { decorrelate } from './decorrelate.ts';
 import { aggregateEagerly } from './eager-aggregation.ts';
+import { evaluateEarly } from './early-evaluation.ts';
 import { inlineSharedCtes } from './inline-shared-ctes.ts';
 import { reorderJoins } from './join-reorder.ts';
 import { delaySubqueries } from './late-subqueries.ts';
 import { markNeededGroups } from './needed-groups.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
+import { lookUpSubqueries, lookUpTables } from './row-lookups.ts';
 import { filterSharedCtes } from './shared-cte-filters.ts';
-import { unnestScalars } from './unnest-scalar.ts';
+import { unnestSubqueries } from './unnest-subqueries.ts';
 
 /** Receives the plan after each rule. */
 export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
@@ -24,7 +26,10 @@ export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
 const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan>> = {
   late_subqueries: delaySubqueries,
   inline_shared_ctes: inlineSharedCtes,
-  unnest_scalar_subqueries: unnestScalars,
+  unnest_scalar_subqueries: unnestSubqueries,
+  subquery_lookups: lookUpSubqueries,
+  table_lookups: lookUpTables,
+  early_evaluation: evaluateEarly,
   inline_ctes: inlineCtes,
   decorrelate,
   predicate_pushdown: pushDownPredicates,
@@ -35,15 +40,17 @@ const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: Optimiz
   loose_index_scan: markNeededGroups,
 };
 
-const SUBQUERY_RULES: readonly OptimizerRule[] = ['inline_shared_ctes', 'unnest_scalar_subqueries'];
-
 const MAIN_RULES: readonly OptimizerRule[] = [
   'inline_ctes',
   'decorrelate',
   'predicate_pushdown',
   // Pushdown brings conditions to further subqueries.
   'decorrelate',
+  'unnest_scalar_subqueries',
+  'subquery_lookups',
   'join_reorder',
+  'table_lookups',
+  'early_evaluation',
   'predicate_pushdown',
   'shared_cte_filters',
   'eager_aggregation',
@@ -73,9 +80,10 @@ function applyRules(
 export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
   for (const definition of ctesOf(plan)) {
     const { plan: query } = definition;
-    if (query !== undefined && !hasSideEffects(query)) definition.plan = applyRules(SUBQUERY_RULES, query, context);
+    if (query !== undefined && !hasSideEffects(query))
+      definition.plan = applyRules(['inline_shared_ctes'], query, context);
   }
-  return applyRules(['late_subqueries', ...SUBQUERY_RULES], plan, context, trace);
+  return applyRules(['late_subqueries', 'inline_shared_ctes'], plan, context, trace);
 }
 
 export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
@@ -84,15 +92,15 @@ export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: R
 }
 
 /** A common table expression that is read once is just a derived table. The others are prepared for estimates. */
-function inlineCtes(plan: LogicalPlan): LogicalPlan {
+function inlineCtes(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   const isRead = plan.kind === 'cte-reference' && plan.definition.references === 1 && plan.definition.isKept !== true;
   if (isRead && plan.definition.plan !== undefined) {
-    const source = inlineCtes(plan.definition.plan);
+    const source = inlineCtes(plan.definition.plan, context);
     const expressions = source.columns.slice(0, plan.columns.length).map(columnOf);
     return { kind: 'projection', child: source, columns: plan.columns, expressions };
   }
   if (plan.kind === 'cte-reference' && plan.definition.plan !== undefined) {
-    plan.definition.estimated ??= pushDownPredicates(decorrelate(inlineCtes(plan.definition.plan)));
+    plan.definition.estimated ??= pushDownPredicates(decorrelate(inlineCtes(plan.definition.plan, context), context));
   }
-  return mapChildren(plan, inlineCtes);
+  return mapChildren(plan, (child) => inlineCtes(child, context));
 }

@@ -126,7 +126,8 @@ function staysSmall(condition: Expression, byUid: ReadonlyMap<number, Expression
 
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {
   const byUid = new Map(plan.columns.map((column, i) => [column.uid, plan.expressions[i] as Expression]));
-  const computed = uidsOf(plan.columns.filter((_, i) => isVolatile(plan.expressions[i] as Expression)));
+  const staysHere = (value: Expression): boolean => (plan.isFixed === true ? value.kind === 'call' : isVolatile(value));
+  const computed = uidsOf(plan.columns.filter((_, i) => staysHere(plan.expressions[i] as Expression)));
   const [movable, fixed] = split(
     conditions,
     (condition) => !isVolatile(condition) && !touches(condition, computed) && staysSmall(condition, byUid),

@@ -1,0 +1,39 @@
+/** Internal functions that raise the errors of a subquery after the optimizer has turned it into a join. */
+
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { Datum } from '../../types/datum.ts';
+import { liftMany } from '../compiled-node.ts';
+import type { FunctionDefinition } from '../definition.ts';
+import { IMMUTABLE } from '../function-traits.ts';
+import { bigintType } from '../result-types.ts';
+
+/** No table has more rows, and the sum of two such numbers is exact. */
+const MAX_ROWS = 2 ** 51;
+
+/** Validates the value of `LIMIT ?`. Throws error 1210 for a non-integer and 1690 for a negative number. */
+export function limitValue(value: Datum): number {
+  const rows = Number(value ?? 0);
+  if (!Number.isInteger(rows)) throw sqlErrors.wrongArguments('EXECUTE');
+  if (rows < 0) throw sqlErrors.dataOutOfRange('unsigned integer', 'EXECUTE');
+  return rows;
+}
+
+function check(name: string, evaluate: (value: Datum) => number): FunctionDefinition {
+  return {
+    name,
+    minArgs: 1,
+    maxArgs: 1,
+    traits: IMMUTABLE,
+    resolve: (args) => ({ kind: 'call', name, args, type: bigintType() }),
+    compile: ({ type }, args) =>
+      liftMany({ type, pure: true }, args, 'pass', (_context, [value]) => evaluate(value ?? null)),
+  };
+}
+
+export const subqueryCheckFunctions: readonly FunctionDefinition[] = [
+  check('limit value', (value) => Math.min(limitValue(value), MAX_ROWS)),
+  check('has one row', (count) => {
+    if (Number(count) > 1) throw sqlErrors.subqueryNo1Row();
+    return Number(count);
+  }),
+];

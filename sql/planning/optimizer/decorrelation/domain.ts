@@ -1,0 +1,159 @@
+/**
+ * The domain of a correlated subquery: the distinct values of the outer columns that it reads. Joined with its domain,
+ * a subquery finds those columns in its own rows, and computes nothing that no outer row asks for.
+ */
+
+import { type Expression, type FieldType, fieldTypes, resolveCast } from '../../../../engine/index.ts';
+import {
+  columnOf,
+  columnUids,
+  coveredBy,
+  type ExpressionMap,
+  plainUids,
+  renaming,
+  sameExpression,
+  uidsOf,
+} from '../../plan/expressions.ts';
+import { isUnique } from '../../plan/functional-dependency.ts';
+import type { Apply, CteDefinition, CteReference, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
+import { keep, nullableColumns, project, select } from '../../plan/plan-builders.ts';
+import {
+  ctesOf,
+  expressionsOf,
+  freeUids,
+  hasVolatileCalls,
+  isSelectProjectJoin,
+  modeExpressions,
+  nodesOf,
+  sourcesOf,
+  withNewUids,
+} from '../../plan/plan-walk.ts';
+import { isSafePlan } from '../../plan/speculation.ts';
+import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
+import { keepsWholeGroups } from '../rules/whole-groups.ts';
+
+/** An outer query with more tables is computed once and buffered, instead of being computed again for the domain. */
+const MAX_COPIED_TABLES = 3;
+/** Each buffer has two readers, so a walk over the physical plan doubles with each level of them. */
+const MAX_NESTED_BUFFERS = 4;
+
+/** The target of `CAST(… AS BINARY)`, which has no length to pad to. */
+const BINARY: FieldType = { ...fieldTypes.longblob(), length: -1 };
+
+export interface DomainScan {
+  readonly plan: LogicalPlan;
+  /** Each outer row matches one row of `plan` under these conditions. */
+  readonly conditions: readonly Expression[];
+  /** Replaces the outer columns in an expression by the columns of `plan`. */
+  readonly substitute: ExpressionMap;
+}
+
+export class Domain {
+  /** The outer rows. After `scan`, they may be read from a buffer that they share with the domain. */
+  outerRows: LogicalPlan;
+  readonly #apply: Apply;
+  readonly #guards: readonly Expression[];
+  readonly #context: OptimizerContext;
+  #buffer: CteDefinition | undefined;
+
+  /** Only the outer rows that pass the `guards` run the subquery. */
+  constructor(apply: Apply, guards: readonly Expression[], context: OptimizerContext) {
+    this.outerRows = apply.left;
+    this.#apply = apply;
+    this.#guards = guards;
+    this.#context = context;
+  }
+
+  /** Returns the domain with new uids, or undefined if it cannot be computed. */
+  scan(): DomainScan | undefined {
+    const context = this.#context;
+    const keys = this.#keys();
+    if (keys === undefined || keys.length === 0 || context.locksRows) return undefined;
+    const source = smallestSource(this.#apply.left, [...keys, ...this.#guards]);
+    const [original, copy] = isCheapToRepeat(source)
+      ? [source, withNewUids(source, () => context.nextUid())]
+      : [this.#apply.left, this.#readBuffer()];
+    if (copy === undefined) return undefined;
+    const inCopy = renaming(original.columns.map(columnOf), copy.columns);
+    const columns = keys.map((key) => newColumn(key, context));
+    const child = select(copy, this.#guards.map(inCopy));
+    const groupBy = keys.map(inCopy);
+    const isDistinct = isUnique(child, plainUids(groupBy));
+    return {
+      plan: isDistinct
+        ? project(child, columns, groupBy)
+        : { kind: 'aggregation', child, columns, groupBy, aggregates: [] },
+      conditions: columns.map((column, i) => context.call('<=>', [columnOf(column), keys[i] as Expression])),
+      substitute: renaming(keys, columns),
+    };
+  }
+
+  /** Returns the outer columns, and further keys that separate the equal values which the subquery can tell apart. */
+  #keys(): readonly Expression[] | undefined {
+    const { left, right, mode } = this.#apply;
+    const expressions = [...modeExpressions(mode), ...[...nodesOf(right)].flatMap(expressionsOf)];
+    const read = new Set(expressions.flatMap((expression) => [...columnUids(expression)]));
+    const keys: Expression[] = [];
+    for (const column of nullableColumns(left.columns)) {
+      if (!read.has(column.uid)) continue;
+      const key = columnOf(column);
+      const typeClass = key.type.class;
+      if (typeClass === 'json') return undefined;
+      keys.push(key);
+      // Two members can have the same text, by which they are compared.
+      if (typeClass === 'enum' || typeClass === 'set') keys.push(resolveCast(key, fieldTypes.bigint()));
+      if (expressions.every(keepsWholeGroups([key], uidsOf([column])))) continue;
+      keys.push(resolveCast(key, BINARY));
+    }
+    return keys;
+  }
+
+  #readBuffer(): LogicalPlan | undefined {
+    const { left } = this.#apply;
+    const nextUid = (): number => this.#context.nextUid();
+    if (this.#buffer === undefined) {
+      if (!canBeBuffered(left)) return undefined;
+      const plan = withNewUids(keep(left, left.columns), nextUid);
+      this.#buffer = { name: 'outer_rows', plan, estimated: plan, references: 1, isKept: true };
+      this.outerRows = referenceTo(this.#buffer, left.columns);
+    }
+    this.#buffer.references++;
+    return referenceTo(
+      this.#buffer,
+      left.columns.map((column) => ({ ...column, uid: nextUid() })),
+    );
+  }
+}
+
+function referenceTo(definition: CteDefinition, columns: readonly PlanColumn[]): CteReference {
+  return { kind: 'cte-reference', definition, alias: definition.name, columns };
+}
+
+/** Skips the operators that only add columns which `expressions` do not read, such as earlier subqueries. */
+function smallestSource(plan: LogicalPlan, expressions: readonly Expression[]): LogicalPlan {
+  const hasAll = (columns: readonly PlanColumn[]): boolean =>
+    expressions.every((expression) => coveredBy(expression, uidsOf(columns)));
+  if (plan.kind === 'projection') {
+    const passed = plan.columns.filter((column, i) =>
+      sameExpression(columnOf(column), plan.expressions[i] as Expression),
+    );
+    return hasAll(passed) ? smallestSource(plan.child, expressions) : plan;
+  }
+  const keepsLeftRows =
+    (plan.kind === 'join' && plan.type === 'left') || (plan.kind === 'apply' && plan.mode.kind !== 'join');
+  return keepsLeftRows && hasAll(plan.left.columns) ? smallestSource(plan.left, expressions) : plan;
+}
+
+function isCheapToRepeat(plan: LogicalPlan): boolean {
+  return isSelectProjectJoin(plan) && isSafePlan(plan) && sourcesOf(plan).length <= MAX_COPIED_TABLES;
+}
+
+/** A buffer is filled once, so its rows must depend neither on an outer query nor on the iteration of a recursive CTE. */
+function canBeBuffered(plan: LogicalPlan): boolean {
+  const ctes = [...ctesOf(plan)];
+  if (ctes.filter(({ isKept }) => isKept).length >= MAX_NESTED_BUFFERS || hasVolatileCalls(plan)) return false;
+  const iterated = new Set([...nodesOf(plan)].flatMap((node) => (node.kind === 'recursive-cte' ? [node.working] : [])));
+  const isFixed = (cte: CteDefinition): boolean =>
+    cte.plan === undefined ? iterated.has(cte) : freeUids(cte.plan).size === 0;
+  return freeUids(plan).size === 0 && ctes.every(isFixed);
+}

@@ -1,0 +1,436 @@
+/**
+ * Pulls the references to the outer row out of a subquery, operator by operator from the tables upwards. This is the
+ * method of Neumann and Kemper, "Unnesting Arbitrary Queries" (2015), except that the domain is joined only when an
+ * operator needs it.
+ */
+
+import { type Expression, fieldTypes, resolveWindowFunction } from '../../../../engine/index.ts';
+import { nodeCount } from '../../plan/expansion-limit.ts';
+import {
+  columnOf,
+  connected,
+  integerConstant,
+  isVolatile,
+  renaming,
+  sameExpression,
+  substituteColumns,
+  touches,
+  uidsOf,
+} from '../../plan/expressions.ts';
+import { hasOneRowPerKey, isSameOrder } from '../../plan/functional-dependency.ts';
+import {
+  type AggregateCall,
+  type Aggregation,
+  type Apply,
+  childrenOf,
+  type Expand,
+  type Join,
+  type Limit,
+  type LogicalPlan,
+  type MaxOneRow,
+  type PlanColumn,
+  type Projection,
+  type SetOperation,
+  type WindowPlan,
+} from '../../plan/logical-plan.ts';
+import { isNullWhenNull } from '../../plan/null-rejection.ts';
+import { fixedSelect, join, keep, select, withColumns } from '../../plan/plan-builders.ts';
+import {
+  ctesOf,
+  expressionsOf,
+  mapChildren,
+  mapMode,
+  mapOwnExpressions,
+  refersTo,
+  withLeft,
+} from '../../plan/plan-walk.ts';
+import { isSafeOperator, isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
+import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
+import type { Domain, DomainScan } from './domain.ts';
+import {
+  aggregateCall,
+  type Correlation,
+  correlationOf,
+  type FlatSubquery,
+  flatSubquery,
+  isKey,
+  limitConditions,
+  resultColumn,
+  withEmptyResults,
+} from './flat-subquery.ts';
+
+/** Substituting computed columns into each other can grow an expression exponentially. */
+const MAX_VALUE_NODES = 1024;
+const ORDER_SENSITIVE: ReadonlySet<string> = new Set([
+  'group_concat',
+  'json_arrayagg',
+  'json_objectagg',
+  'any_value',
+  'st_collect',
+]);
+
+/** A subquery whose conditions read nothing of `plan` but `keys`, so that each outer row selects one partition. */
+interface Partitioned extends FlatSubquery {
+  readonly keys: readonly PlanColumn[];
+}
+
+/** A subquery that is joined with its domain. */
+type Bound = Partitioned & Pick<DomainScan, 'substitute'>;
+
+/** An operator, and its input, in which it finds all that it reads. */
+interface Step<Node> {
+  readonly node: Node;
+  readonly input: Partitioned;
+}
+
+/** Every method returns undefined for a subquery that it cannot flatten. */
+export class Flattener {
+  readonly #outer: ReadonlySet<number>;
+  readonly #context: OptimizerContext;
+  readonly #domain: Domain | undefined;
+  readonly #isGuarded: boolean;
+
+  /**
+   * Without a `domain`, only filters, projections and joins are flattened, and their expressions may be evaluated for any
+   * row, as in MySQL's semi joins. `isGuarded` means that some outer rows do not run the subquery.
+   */
+  constructor(outer: ReadonlySet<number>, context: OptimizerContext, domain?: Domain, isGuarded = false) {
+    this.#outer = outer;
+    this.#context = context;
+    this.#domain = domain;
+    this.#isGuarded = isGuarded;
+  }
+
+  flatten(plan: LogicalPlan): FlatSubquery | undefined {
+    if (!refersTo(plan, this.#outer)) return this.#isGuarded && !isSafePlan(plan) ? undefined : flatSubquery(plan);
+    switch (plan.kind) {
+      case 'data-source': {
+        const conditions = plan.conditions.filter((condition) => this.#canStay(condition));
+        const pulled = plan.conditions.filter((condition) => !conditions.includes(condition));
+        return flatSubquery({ ...plan, conditions, onlyTested: undefined }, pulled);
+      }
+      case 'selection':
+        return this.filter(this.flatten(plan.child), plan.conditions);
+      case 'projection':
+        return this.#project(plan);
+      case 'sort':
+        return this.flatten(plan.child);
+      case 'join':
+        return plan.type === 'inner' ? this.#innerJoin(plan) : this.#oneSidedJoin(plan);
+      default:
+        return this.#domain && this.#flattenByPartition(plan);
+    }
+  }
+
+  #flattenByPartition(plan: LogicalPlan): FlatSubquery | undefined {
+    switch (plan.kind) {
+      case 'aggregation': {
+        const needsOrder = plan.aggregates.some(
+          ({ descriptor }) => ORDER_SENSITIVE.has(descriptor.name) && descriptor.orderBy.length === 0,
+        );
+        return needsOrder && isSorted(plan.child) ? undefined : this.#group(plan, this.flatten(plan.child));
+      }
+      case 'distinct': {
+        const { child, columns } = plan;
+        return this.flatten({ kind: 'aggregation', child, columns, groupBy: columns.map(columnOf), aggregates: [] });
+      }
+      case 'window':
+      case 'expand':
+        return this.#appendByPartition(plan);
+      case 'limit':
+        return this.#limit(plan);
+      case 'max-one-row':
+        return this.#maxOneRow(plan);
+      case 'set-operation':
+        return this.#setOperation(plan);
+      case 'apply':
+        return this.#nestedSubquery(plan);
+      default:
+        return undefined;
+    }
+  }
+
+  /** Returns whether the expression may be evaluated before the rows are matched with the outer rows. */
+  #canStay(expression: Expression): boolean {
+    return !touches(expression, this.#outer) && (this.#domain === undefined || isSafeToSpeculate(expression));
+  }
+
+  filter(input: FlatSubquery | undefined, conditions: readonly Expression[]): FlatSubquery | undefined {
+    if (input === undefined) return undefined;
+    const all = conditions.map((condition) => substituteColumns(condition, input.values));
+    if (input.having !== undefined) return { ...input, having: [...input.having, ...all] };
+    const staying = all.filter((condition) => this.#canStay(condition));
+    const pulled = all.filter((condition) => !staying.includes(condition));
+    return { ...input, plan: select(input.plan, staying), conditions: [...input.conditions, ...pulled] };
+  }
+
+  #project({ child, columns, expressions }: Projection): FlatSubquery | undefined {
+    const input = this.flatten(child);
+    if (input === undefined) return undefined;
+    const own = uidsOf(input.plan.columns);
+    const values = new Map<number, Expression>();
+    const computed = new Map<PlanColumn, Expression>();
+    for (const [i, column] of columns.entries()) {
+      const value = substituteColumns(expressions[i] as Expression, input.values);
+      if (sameExpression(value, columnOf(column))) continue;
+      const suitsMissingRow = input.having === undefined || isNullWhenNull(value, own);
+      if (suitsMissingRow && !own.has(column.uid) && this.#canStay(value)) computed.set(column, value);
+      else if (isVolatile(value) || nodeCount(value) > MAX_VALUE_NODES) return undefined;
+      else values.set(column.uid, value);
+    }
+    return { ...input, plan: withColumns(input.plan, computed), values };
+  }
+
+  /* ---------------------------------------------------------------- the domain */
+
+  /** Joins the subquery with its domain, which settles its pending conditions and values. */
+  bind(input: FlatSubquery | undefined): Bound | undefined {
+    const domain = input && this.#domain?.scan();
+    if (input === undefined || domain === undefined) return undefined;
+    const { substitute, conditions } = domain;
+    const late = input.having ?? this.fallibleFilters(input);
+    const on = input.conditions.filter((condition) => !late.includes(condition));
+    const joined = join(input.having === undefined ? 'inner' : 'left', domain.plan, input.plan, on.map(substitute));
+    const computed = new Map<PlanColumn, Expression>();
+    for (const [uid, value] of input.values) computed.set({ uid, type: value.type, name: 'value' }, substitute(value));
+    const plan = withColumns(fixedSelect(joined, late.map(substitute)), computed, true);
+    return { ...flatSubquery(plan, conditions), isSingleRow: input.isSingleRow, keys: domain.plan.columns, substitute };
+  }
+
+  /** Returns the conditions that may fail, and that a join would push down to all rows of one of its sides. */
+  fallibleFilters({ plan, conditions }: FlatSubquery): readonly Expression[] {
+    const own = uidsOf(plan.columns);
+    return conditions.filter((one) => !isSafeToSpeculate(one) && !(touches(one, own) && touches(one, this.#outer)));
+  }
+
+  /** Partitions the subquery by the values that it equates with the outer row. It fails for any other correlation. */
+  partitionByKeys(input: FlatSubquery): Partitioned | undefined {
+    if (input.having !== undefined) return undefined;
+    const own = uidsOf(input.plan.columns);
+    const keys = new Map<PlanColumn, Expression>();
+    const conditions: Expression[] = [];
+    for (const condition of input.conditions) {
+      if (this.#isGuarded && !isSafeToSpeculate(condition)) return undefined;
+      const correlation = correlationOf(condition, input.plan, this.#outer);
+      if (correlation !== undefined && isKey(correlation)) {
+        const { inner } = correlation;
+        const key =
+          inner.kind === 'column'
+            ? { uid: inner.index, type: inner.type, name: inner.name }
+            : newColumn(inner, this.#context);
+        keys.set(key, inner);
+        conditions.push(correlation.withInner(columnOf(key)));
+      } else if (touches(condition, own)) return undefined;
+      else conditions.push(condition);
+    }
+    const computed = new Map([...keys].filter(([, value]) => value.kind !== 'column'));
+    return { ...input, plan: withColumns(input.plan, computed), conditions, keys: [...keys.keys()] };
+  }
+
+  /** Prepares the input of an operator that must see the rows of each outer row separately. */
+  #partition<Node extends LogicalPlan>(node: Node, flat: FlatSubquery | undefined): Step<Node> | undefined {
+    if (flat === undefined) return undefined;
+    const pending = this.#pendingUids(flat);
+    const isIndependent = isSafeOperator(node) && !expressionsOf(node).some((one) => touches(one, pending));
+    const input = isIndependent ? this.partitionByKeys(flat) : undefined;
+    if (input !== undefined) return { node, input };
+    const bound = this.bind(flat);
+    return bound && { node: mapOwnExpressions(node, bound.substitute) as Node, input: bound };
+  }
+
+  /** Returns the columns that are known only after the join with the outer rows. */
+  #pendingUids({ values }: FlatSubquery): ReadonlySet<number> {
+    return new Set([...this.#outer, ...values.keys()]);
+  }
+
+  /* ---------------------------------------------------------------- operators over partitions */
+
+  /** Computes aggregates over the rows of each outer row. */
+  aggregate(input: FlatSubquery, aggregates: readonly AggregateCall[]): FlatSubquery | undefined {
+    const columns = aggregates.map(resultColumn);
+    return this.#group({ kind: 'aggregation', child: input.plan, columns, groupBy: [], aggregates }, input);
+  }
+
+  #group(aggregation: Aggregation, flat: FlatSubquery | undefined): FlatSubquery | undefined {
+    const { node, input } = this.#partition(aggregation, flat) ?? {};
+    if (node === undefined || input === undefined) return undefined;
+    const keys = input.keys.map(columnOf);
+    const groups = keys.map((key) => newColumn(key, this.#context));
+    const plan = {
+      ...node,
+      child: input.plan,
+      columns: [...groups, ...node.columns],
+      groupBy: [...keys, ...node.groupBy],
+    };
+    const grouped = flatSubquery(plan, input.conditions.map(renaming(keys, groups)));
+    if (node.groupBy.length > 0) return grouped;
+    const values = withEmptyResults(node.aggregates);
+    return values && { ...grouped, values, having: [], isSingleRow: true };
+  }
+
+  #appendByPartition(plan: WindowPlan | Expand): FlatSubquery | undefined {
+    if (plan.kind === 'window' && plan.orderBy.length === 0 && isSorted(plan.child)) return undefined;
+    const { node, input } = this.#partition(plan, this.flatten(plan.child)) ?? {};
+    if (node === undefined || input === undefined) return undefined;
+    const keys = input.keys.map(columnOf);
+    const keyed = node.kind === 'window' ? { ...node, partitionBy: [...keys, ...node.partitionBy] } : node;
+    return { ...input, plan: mapChildren(keyed, () => input.plan), isSingleRow: false };
+  }
+
+  /** A LIMIT becomes a top-N per key: a filter on ROW_NUMBER(). */
+  #limit(plan: Limit): FlatSubquery | undefined {
+    const context = this.#context;
+    if (keepsFirstRow(plan) && isScalarAggregate(plan.child)) return this.flatten(plan.child);
+    const [child, orderBy] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
+    const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
+    const call = { uid: context.nextUid(), descriptor };
+    const columns = [...child.columns, resultColumn(call)];
+    const numbered = this.#appendByPartition({
+      kind: 'window',
+      child,
+      columns,
+      partitionBy: [],
+      orderBy,
+      frame: undefined,
+      calls: [call],
+    });
+    const limited = this.filter(numbered, limitConditions(plan, columnOf(resultColumn(call)), context));
+    return limited && { ...limited, isSingleRow: plan.count.kind === 'constant' && Number(plan.count.value) <= 1 };
+  }
+
+  /** Counts the rows of each key. Error 1242 is raised after the join, and so only for a key that an outer row has. */
+  #maxOneRow({ child }: MaxOneRow): FlatSubquery | undefined {
+    const context = this.#context;
+    const input = this.flatten(child);
+    if (input === undefined || input.isSingleRow === true || hasOneRowPerKey(input.plan, input.conditions))
+      return input;
+    const count = aggregateCall('count', [], context);
+    const picked = new Map(
+      child.columns.map((column) => [column.uid, aggregateCall('any_value', [columnOf(column)], context)]),
+    );
+    const grouped = this.aggregate(input, [count, ...picked.values()]);
+    const rows = columnOf(resultColumn(count));
+    const hasOneRow = connected('or', [
+      context.call('=', [rows, integerConstant(1)]),
+      context.call('has one row', [rows]),
+    ]);
+    const values = new Map([...picked].map(([uid, call]) => [uid, columnOf(resultColumn(call))]));
+    return grouped && { ...grouped, values, having: [hasOneRow] };
+  }
+
+  #setOperation(plan: SetOperation): FlatSubquery | undefined {
+    const children: LogicalPlan[] = [];
+    let bound: Bound | undefined;
+    for (const child of plan.children) {
+      bound = this.bind(this.flatten(child));
+      if (bound === undefined) return undefined;
+      children.push(keep(bound.plan, [...child.columns, ...bound.keys]));
+    }
+    if (bound === undefined) return undefined;
+    const keys = bound.keys.map(columnOf);
+    const added = keys.map((key) => newColumn(key, this.#context));
+    return flatSubquery(
+      { ...plan, children, columns: [...plan.columns, ...added] },
+      bound.conditions.map(renaming(keys, added)),
+    );
+  }
+
+  /* ---------------------------------------------------------------- joins */
+
+  /** Flattens an input of a join, which must hold the row of an empty aggregation too. */
+  #joinInput(plan: LogicalPlan): FlatSubquery | undefined {
+    const flat = this.flatten(plan);
+    return flat?.having === undefined ? flat : this.bind(flat);
+  }
+
+  #innerJoin(plan: Join): FlatSubquery | undefined {
+    const left = this.#joinInput(plan.left);
+    const right = left && this.#joinInput(plan.right);
+    if (left === undefined || right === undefined) return undefined;
+    const values = new Map([...left.values, ...right.values]);
+    const all = plan.conditions.map((condition) => substituteColumns(condition, values));
+    const staying = all.filter((condition) => this.#canStay(condition));
+    return {
+      plan: join('inner', left.plan, right.plan, [...staying, ...this.#sharedKeys(left, right)], plan.straight),
+      conditions: [...left.conditions, ...right.conditions, ...all.filter((condition) => !staying.includes(condition))],
+      values,
+    };
+  }
+
+  /** Equates the values of two inputs that equal the same outer value. Their join could otherwise be a cross product. */
+  #sharedKeys(left: FlatSubquery, right: FlatSubquery): readonly Expression[] {
+    const keysOf = ({ plan, conditions }: FlatSubquery): readonly Correlation[] =>
+      conditions
+        .filter(isSafeToSpeculate)
+        .flatMap((one) => correlationOf(one, plan, this.#outer) ?? [])
+        .filter(isKey);
+    const ofRight = keysOf(right);
+    return keysOf(left).flatMap(({ inner, outer, operator }): Expression[] => {
+      const other = ofRight.find((key) => sameExpression(key.outer, outer) && isSameOrder(key.inner, inner));
+      const type = { ...fieldTypes.boolean(), nullable: true };
+      return other === undefined ? [] : [{ kind: 'call', name: operator, args: [inner, other.inner], type }];
+    });
+  }
+
+  /** Nothing can be pulled out of the right side of an outer, semi or anti join, so its left side gets the domain. */
+  #oneSidedJoin(plan: Join): FlatSubquery | undefined {
+    const flat = this.#joinInput(plan.left);
+    if (flat === undefined) return undefined;
+    if (this.#isIndependent(plan, flat)) return { ...flat, plan: withLeft(plan, flat.plan), isSingleRow: false };
+    const left = this.bind(flat);
+    const other = left && this.#joinInput(plan.right);
+    const right = other?.values.size === 0 ? other : this.bind(other);
+    if (left === undefined || right === undefined) return undefined;
+    if (plan.type === 'null-aware-anti' && right.conditions.length > 0) return undefined;
+    const conditions = [...plan.conditions, ...right.conditions].map(left.substitute);
+    return flatSubquery(join(plan.type, left.plan, right.plan, conditions), left.conditions);
+  }
+
+  /** The nested subquery stays an Apply, but no longer reads this outer row. It is then unnested in its turn. */
+  #nestedSubquery(plan: Apply): FlatSubquery | undefined {
+    const flat = this.#joinInput(plan.left);
+    if (flat === undefined) return undefined;
+    if (this.#isIndependent(plan, flat) && isSafeOperator(plan) && isSafePlan(plan.right))
+      return { ...flat, plan: withLeft(plan, flat.plan), isSingleRow: false };
+    if ([...ctesOf(plan.right)].some((cte) => cte.plan !== undefined && refersTo(cte.plan, this.#outer)))
+      return undefined;
+    const left = this.bind(flat);
+    if (left === undefined) return undefined;
+    const substitute = (node: LogicalPlan): LogicalPlan =>
+      mapOwnExpressions(mapChildren(node, substitute), left.substitute);
+    const nested = { ...plan, mode: mapMode(plan.mode, left.substitute), right: substitute(plan.right) };
+    return flatSubquery(withLeft(nested, left.plan), left.conditions);
+  }
+
+  /** Returns whether the operator and its right side can run on `left` before that is joined with the outer rows. */
+  #isIndependent(plan: Join | Apply, left: FlatSubquery): boolean {
+    const pending = this.#pendingUids(left);
+    if (refersTo(plan.right, pending) || (this.#isGuarded && !isSafePlan(plan.right))) return false;
+    return expressionsOf(plan).every((one) => !touches(one, pending) && this.#canStay(one));
+  }
+}
+
+/** Returns whether the rows come in an order that the operator above may rely on. Flattening does not preserve it. */
+export function isSorted(plan: LogicalPlan): boolean {
+  if (plan.kind === 'sort' || (plan.kind === 'window' && plan.orderBy.length > 0)) return true;
+  return plan.kind !== 'aggregation' && childrenOf(plan).slice(0, 1).some(isSorted);
+}
+
+function isScalarAggregate(plan: LogicalPlan): boolean {
+  if (plan.kind === 'aggregation') return plan.groupBy.length === 0;
+  return (
+    (plan.kind === 'projection' || plan.kind === 'selection' || plan.kind === 'sort') && isScalarAggregate(plan.child)
+  );
+}
+
+function keepsFirstRow({ count, offset }: Limit): boolean {
+  return offset === undefined && count.kind === 'constant' && count.value !== 0;
+}
+
+/** Removes the operators that do not affect EXISTS: projection, sort, DISTINCT and a positive LIMIT. */
+export function stripForExists(plan: LogicalPlan): LogicalPlan {
+  const { kind } = plan;
+  const isIrrelevant =
+    kind === 'projection' || kind === 'sort' || kind === 'distinct' || (kind === 'limit' && keepsFirstRow(plan));
+  return isIrrelevant ? stripForExists(plan.child) : plan;
+}
