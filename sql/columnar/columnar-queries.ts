@@ -104,7 +104,7 @@ export class ColumnarQueries implements PlanOffload {
 
   #rows({ plan, run, session, writer }: Execution, reason: ColumnsUnavailable): ValueOrPromise<StatementOutcome> {
     if (!readsRows(run)) throw sqlErrors.noColumnarAccess(reason.message);
-    return this.#rowOffload?.execute(plan, run, session, writer) ?? plan.execute(run);
+    return this.#rowOffload?.execute(plan.onRowStore, run, session, writer) ?? plan.execute(run);
   }
 }
 

@@ -1,36 +1,54 @@
 /**
  * Chooses between a query's row store plan and its columnar plan. Hints and tidb_isolation_read_engines take
- * precedence. Otherwise, columnar replicas are used if all tables have one and the query reads many rows.
+ * precedence. Otherwise, the plan with the lower cost is taken.
  */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
-import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
+import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-query.ts';
+import { COLUMNAR_QUERY_COST, ROW_EVAL_COST, remoteReadCost } from '../planning/optimizer/cost-units.ts';
+import { AS_PLANNED, outputRows, PhysicalCosts, sumCosts } from '../planning/optimizer/physical-cost.ts';
 import { findsRecords, type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
-import { MIN_COLUMNAR_ROWS } from './limits.ts';
 
 export interface AvailableReplicas {
   isReady(tableId: number): boolean;
 }
 
-export interface Choice<Plan extends PreparedPlan> {
+export interface Choice {
   /** The plan for the row store. */
-  readonly plan: Plan;
+  readonly plan: PreparedQuery;
   readonly copies: AvailableReplicas;
   tableRows(tableId: number): number;
-  /** Plans the same query on columnar replicas. */
-  overColumns(): Plan;
+  /** Plans the same query on the columnar replicas that are ready. */
+  overColumns(): PreparedQuery;
 }
 
 /** Chooses for a session that allows both engines. */
-export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): Plan {
-  const { plan, copies } = choice;
+export function chooseEngine({ plan, copies, tableRows, overColumns }: Choice): PreparedQuery {
   const plans = plansOf(plan);
-  if (plans.some(usesVectorIndex)) return plan;
-  const tables = plans.flatMap(tablesOf).filter((table) => !isTemporaryTable(table));
-  if (tables.length === 0 || tables.some(({ id }) => !copies.isReady(id)) || plans.some(isColumnar)) return plan;
-  return rowsOf(plan, choice.tableRows) < MIN_COLUMNAR_ROWS ? plan : choice.overColumns();
+  const hasReplica = plans.flatMap(tablesOf).some((table) => !isTemporaryTable(table) && copies.isReady(table.id));
+  if (!hasReplica || plan.context.locksRows || plans.some(isColumnar) || !mayGainFromReplicas(plan, tableRows))
+    return plan;
+  // These indexes also decide which rows are returned, or in which order.
+  if (plans.some((one) => usesVectorIndex(one) || searchesText(one))) return plan;
+  const columnar = overColumns();
+  const isCheaper = plansOf(columnar).some(isColumnar) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
+  return isCheaper ? { ...columnar, rowStorePlan: plan } : plan;
+}
+
+/** Returns false if the plan costs less than any query on columnar replicas does. */
+export function mayGainFromReplicas(plan: PreparedPlan, tableRows: Choice['tableRows']): boolean {
+  return queryCost(plan, tableRows) > COLUMNAR_QUERY_COST;
+}
+
+function queryCost(query: PreparedPlan, tableRows: Choice['tableRows']): number {
+  const plans = plansOf(query);
+  const costs = new PhysicalCosts({ ...AS_PLANNED, scannedRows: (scan) => rowsRead(scan, tableRows) });
+  const cost = sumCosts(plans.map((plan) => costs.of(plan)));
+  if (!plans.some(isColumnar)) return cost.total + cost.pushedDown;
+  const decoding = outputRows(query.plan) * ROW_EVAL_COST;
+  return COLUMNAR_QUERY_COST + cost.total + decoding + remoteReadCost(cost.rowsRead, cost.reads);
 }
 
 /** Throws error 1815 if the plan reads the row store. */
@@ -46,12 +64,12 @@ export function requireColumns(plan: PreparedPlan, copies: AvailableReplicas): v
 }
 
 /**
- * Returns whether the query re-executes a subplan for each outer row. On columnar nodes, each execution would be a
+ * Returns whether the query scans a replica for each outer row. On columnar nodes, each scan would be a
  * remote call.
  */
 export function repeatsParts(plan: PreparedPlan): boolean {
   const repeats = (step: PhysicalPlan): boolean =>
-    (step.kind === 'apply' && step.isRepeated) || physicalChildren(step).some(repeats);
+    (step.kind === 'apply' && step.isRepeated && isColumnar(step.right)) || physicalChildren(step).some(repeats);
   return plansOf(plan).some(repeats);
 }
 
@@ -80,9 +98,13 @@ function rowStoreTables(plan: PhysicalPlan): readonly TableInfo[] {
   return children.length === 0 ? tablesOf(plan) : children.flatMap(rowStoreTables);
 }
 
-/** Returns whether a hint has already made a scan columnar. */
+/** Returns whether the plan scans a columnar replica. */
 function isColumnar(plan: PhysicalPlan): boolean {
   return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(isColumnar);
+}
+
+function searchesText(plan: PhysicalPlan): boolean {
+  return plan.kind === 'text-search' || physicalChildren(plan).some(searchesText);
 }
 
 function rowsRead(plan: PhysicalPlan, tableRows: (tableId: number) => number): number {

@@ -21,8 +21,7 @@ import {
   type Statement,
 } from '../../parser/index.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
-import { chooseEngine, declaresColumnar, requireColumns, rowsOf } from '../columnar/engine-choice.ts';
-import { MIN_COLUMNAR_ROWS } from '../columnar/limits.ts';
+import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumns } from '../columnar/engine-choice.ts';
 import { showCreateView, showDatabaseWithPolicy, showTableWithPolicy } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { explainedText } from '../execution/ddl/view-text.ts';
@@ -378,7 +377,7 @@ export class SqlPlanner implements StatementPlanner {
   #mayReadColumns(prepared: PreparedQuery): boolean {
     if (declaresColumnar(prepared)) return true;
     const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
-    return this.#columnar?.isWatching === true && rowsOf(prepared, rows) >= MIN_COLUMNAR_ROWS;
+    return this.#columnar?.isWatching === true && mayGainFromReplicas(prepared, rows);
   }
 
   /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */

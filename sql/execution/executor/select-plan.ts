@@ -35,6 +35,7 @@ export class SelectPlan implements ExecutablePlan {
   readonly isAnalyzed: boolean;
   readonly #compiled: CompiledQuery;
   readonly #access: RowAccess;
+  #onRowStore: SelectPlan | undefined;
   #metadataLocks: MetadataLocks | undefined;
 
   /** For EXPLAIN ANALYZE, `analysis` describes the result that replaces the query's own. */
@@ -70,6 +71,14 @@ export class SelectPlan implements ExecutablePlan {
     return this;
   }
 
+  /** The plan to run without columnar replicas. A columnar plan would use no index there. */
+  get onRowStore(): SelectPlan {
+    const { rowStorePlan } = this.physical;
+    if (rowStorePlan === undefined || this.isAnalyzed) return this;
+    this.#onRowStore ??= new SelectPlan(rowStorePlan);
+    return this.#onRowStore;
+  }
+
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
     const locks = this.#metadataLocks;
     if (locks === undefined) return this.#execute(statement);
@@ -88,7 +97,7 @@ export class SelectPlan implements ExecutablePlan {
 
   /** Creates the operator for one execution. The caller opens it. */
   open(statement: StatementContext): ValueOrPromise<Operator> {
-    return this.#compiled.open(statement);
+    return this.onRowStore.#compiled.open(statement);
   }
 }
 
