@@ -175,6 +175,7 @@ export const MORE = [
     minutes: 40,
   },
   { name: 'fuzz-long', command: npmRun('fuzz', 'diff', '--statements', '10000'), minutes: 20, installs: true },
+  { name: 'fuzz-engines', command: npmRun('fuzz', 'plans', '--engines', '--statements', '500'), minutes: 20 },
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   {

@@ -5,6 +5,7 @@
  *                        [--columns]      reads columnar replicas
  *   npm run fuzz -- equivalence [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--shoal URL]      needs no MySQL
  *   npm run fuzz -- plans [--statements 1500] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
+ *                         [--engines]      compares the work of the chosen engine with the other's, without MySQL
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
 
@@ -22,6 +23,7 @@ import { Equivalence } from './equivalence/equivalence.ts';
 import { openVariants } from './equivalence/variants.ts';
 import { openOverColumns } from './over-columns.ts';
 import { comparePlans } from './plans/compare.ts';
+import { compareEngines } from './plans/engines.ts';
 import { PLANTED } from './planted.ts';
 
 const { values, positionals } = parseArgs({
@@ -31,6 +33,7 @@ const { values, positionals } = parseArgs({
     statements: { type: 'string' },
     seed: { type: 'string', default: '1' },
     round: { type: 'string' },
+    engines: { type: 'boolean', default: false },
     first: { type: 'boolean', default: false },
     oddness: { type: 'string', default: '400' },
     shoal: { type: 'string' },
@@ -142,12 +145,18 @@ function missedPlants(mysql: string): number {
 const OPTIONS = ['--innodb-autoinc-lock-mode=0', '--performance-schema=OFF'];
 
 if (positionals[0] === 'equivalence') process.exit((await withShoal(compareVariants)) === 0 ? 0 : FOUND_DIFFERENCES);
+const planRun = {
+  seed: Number(values.seed),
+  statements: Number(values.statements ?? DEFAULT_PLAN_STATEMENTS),
+  isLoaded: values.loaded,
+};
+if (positionals[0] === 'plans' && values.engines) {
+  process.exit((await withShoal(async (url) => compareEngines(await openServer('Shoal', url), planRun))) ? 0 : 1);
+}
 // The server stops when this process exits.
 const mysql = values.mysql ?? (await startMySql(OPTIONS, { systemTimeZone, timeZones: NAMED_ZONES })).url;
 if (positionals[0] === 'plans') {
-  const statements = Number(values.statements ?? DEFAULT_PLAN_STATEMENTS);
-  const run = { seed: Number(values.seed), statements, isLoaded: values.loaded };
-  process.exit((await withServers(mysql, (servers) => comparePlans(servers, run))) ? 0 : 1);
+  process.exit((await withServers(mysql, (servers) => comparePlans(servers, planRun))) ? 0 : 1);
 }
 const failures = positionals[0] === 'planted' ? missedPlants(mysql) : await withServers(mysql, compare);
 process.exit(failures === 0 ? 0 : FOUND_DIFFERENCES);

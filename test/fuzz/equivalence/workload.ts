@@ -13,6 +13,7 @@ import { Filters, isComparable } from './filters.ts';
 import { drawViolations } from './invariants.ts';
 import { ReportExpressions } from './report-expressions.ts';
 import { insertRows, type LogicalTable } from './schema.ts';
+import { Subqueries } from './subqueries.ts';
 import { canonicalText, DETERMINED_VOCABULARY } from './vocabulary.ts';
 
 export interface Statement {
@@ -45,6 +46,7 @@ export class Workload {
   readonly #filters: Filters;
   readonly #queries: Queries;
   readonly #changes: Changes;
+  readonly #subqueries: Subqueries;
   #aliases = 0;
   #last: Statement | undefined;
 
@@ -58,6 +60,11 @@ export class Workload {
       zone,
       tables.map(({ leading }) => leading.name),
     );
+    this.#subqueries = new Subqueries(choices, this.#filters, {
+      table: () => this.#table(),
+      match: (left, right) => this.#match(left, right),
+      pair: (left, right) => this.#pair(left, right),
+    });
     this.#queries = new Queries(choices, this.#expressions, tables);
     this.#changes = new Changes(choices, this.#fallible, tables, ({ columns }) => this.#filters.over(columns));
   }
@@ -103,6 +110,8 @@ export class Workload {
       () => this.#groupsByExpression(),
       () => this.#filteredGroups(),
       () => this.#sharedCte(),
+      () => ({ sql: this.#subqueries.query(this.#table()) }),
+      () => ({ sql: this.#subqueries.query(this.#input()) }),
       () => this.#projection(),
       () => this.#report(),
       () => this.#report(),
@@ -124,7 +133,9 @@ export class Workload {
   #rows(source: Source): Statement {
     const choices = this.#choices;
     const column = this.#column(source).sql;
-    const more = choices.once(4) ? clause(', ', choices.once(2) ? this.#scalar(source) : this.#exists(source)) : '';
+    const more = choices.once(4)
+      ? clause(', ', choices.once(2) ? this.#subqueries.number(source) : this.#subqueries.predicate(source))
+      : '';
     const query = sql`SELECT ${source.keys.join(', ')}, ${column}${more} FROM ${source.sql}${this.#where(source)}`;
     if (choices.once(2)) return { sql: query };
     const direction = choices.of(['', ' DESC']);
@@ -155,14 +166,17 @@ export class Workload {
     };
   }
 
-  /** Eager aggregation needs thousands of joined rows that are grouped by a string. */
+  /** Eager aggregation and early evaluation need thousands of joined rows that are grouped by a string. */
   #groupsOfLargeJoin(): Statement {
     const [facts, middle, names] = [this.#table(), this.#table(), this.#table()];
     const integer = ({ columns }: Source): string => columns[1]?.sql ?? '';
-    const key = names.columns[2]?.sql ?? '';
+    const text = names.columns[2]?.sql ?? '';
+    const key = this.#choices.of([text, `UPPER(${text})`, `CONCAT(${text}, 'x')`]);
     const aggregates = ['COUNT', 'SUM', 'AVG', 'MIN'].map((name) => `${name}(${integer(facts)})`).join(', ');
-    const from = sql`${facts.sql} STRAIGHT_JOIN ${middle.sql} ON t1.id <> t2.id STRAIGHT_JOIN ${names.sql} ON ${integer(middle)} <> ${integer(names)}`;
-    return { sql: sql`SELECT ${canonicalText(key)}, ${aggregates} FROM ${from} GROUP BY ${key}` };
+    const from = sql`${facts.sql} STRAIGHT_JOIN ${middle.sql} ON t1.id <> t2.id ${this.#choices.of(['STRAIGHT_JOIN', 'LEFT JOIN'])} ${names.sql} ON ${integer(middle)} <> ${integer(names)}`;
+    return {
+      sql: sql`SELECT ${canonicalText(key === text ? key : `MIN(${key})`)}, ${aggregates} FROM ${from} GROUP BY ${key}`,
+    };
   }
 
   /** The expression is written out each time, so the binder has to recognize it. */
@@ -211,28 +225,11 @@ export class Workload {
     const choices = this.#choices;
     const part = (): Piece => {
       if (choices.once(8)) return piece('condition', '(', this.#expressions.of('condition', source, 2), ')');
-      return choices.once(8) ? piece('condition', this.#exists(source)) : this.#filters.over(source.columns);
+      return choices.once(8)
+        ? piece('condition', this.#subqueries.predicate(source))
+        : this.#filters.over(source.columns);
     };
     return clause(' WHERE ', part(), choices.once(4) ? clause(choices.of([' AND ', ' AND ', ' OR ']), part()) : '');
-  }
-
-  #exists(outer: Source): Piece {
-    const choices = this.#choices;
-    if (choices.once(5)) return sql`${choices.of(outer.keys)} >= ${this.#scalar(outer)}`;
-    const inner = this.#table();
-    const filter = this.#filters.over(inner.columns, 1);
-    const correlated = sql`${inner.sql} WHERE ${this.#match(outer, inner)}${clause(' AND ', filter)}`;
-    if (choices.once(2)) return sql`${choices.of(['', 'NOT '])}EXISTS (SELECT 1 FROM ${correlated})`;
-    const [left, right] = this.#pair(outer, inner);
-    const from = choices.once(3) ? correlated : sql`${inner.sql} WHERE ${filter}`;
-    return sql`${left} ${choices.of(['IN', 'IN', 'NOT IN', '>= ALL', '< ANY'])} (SELECT ${right} FROM ${from})`;
-  }
-
-  #scalar(outer: Source): Piece {
-    const inner = this.#table();
-    const id = this.#choices.of(inner.keys);
-    const value = this.#choices.of(['COUNT(*)', `MAX(${id})`, `SUM(${id}) + 1`, `COUNT(${id}) + 1`, id]);
-    return sql`(SELECT ${value} FROM ${inner.sql} WHERE ${this.#match(outer, inner)}${value === id ? ` ORDER BY ${id} LIMIT 1` : ''})`;
   }
 
   #source(): Source {

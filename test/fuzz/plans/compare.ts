@@ -20,7 +20,7 @@ const MAX_PEER_ROWS = 60_000;
 const MAX_CHANGED_ROWS = 2000;
 const MAX_PEER_MS = 1000;
 const TIMED_OUT = /^3024 /;
-const DATABASE = 'fuzz_plans';
+export const DATABASE = 'fuzz_plans';
 
 export interface PlanRun {
   readonly seed: number;
@@ -93,13 +93,13 @@ function wrongResult({ isOrdered }: Statement, ours: Measured, theirs: Measured)
   return difference && `Shoal: ${difference.ours}\n  MySQL: ${difference.theirs}`;
 }
 
-async function prepare(server: Server, isLoaded: boolean): Promise<void> {
+export async function prepare(server: Server, isLoaded: boolean): Promise<void> {
   const use = `USE ${DATABASE}`;
   const load = [`DROP DATABASE IF EXISTS ${DATABASE}`, `CREATE DATABASE ${DATABASE}`, use, ...SET_UP];
   for (const sql of isLoaded ? [use] : load) await succeed(server, sql);
 }
 
-async function succeed(server: Server, sql: string): Promise<Answer> {
+export async function succeed(server: Server, sql: string): Promise<Answer> {
   const answer = await server.run(sql);
   if (answer.error !== undefined) throw new Error(`${server.name} refused ${sql}: ${answer.error}`);
   return answer;

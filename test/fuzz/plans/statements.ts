@@ -69,6 +69,27 @@ export class Statements {
     return { kind, ...generate() };
   }
 
+  /** Returns a statement that either engine can run. Every fourth one is a report over many rows. */
+  nextQuery(): Statement {
+    this.#aliases = 0;
+    if (this.#choices.once(4)) return { kind: 'report', ...this.#report() };
+    for (;;) {
+      const statement = this.next();
+      if (statement.kind !== 'change' && statement.kind !== 'locking read') return statement;
+    }
+  }
+
+  #report(): Generated {
+    const choices = this.#choices;
+    const from = this.#from(choices.of([0, 0, 1]));
+    const [first] = from.sources;
+    const rows = `FROM ${from.sql}${where([this.#conditions.filter(first), ...this.#filters(from)])}`;
+    const value = this.#scalarSubquery(choices.of(from.sources));
+    if (choices.once(2)) return unordered(`SELECT COUNT(*), SUM(v) FROM (SELECT ${value} AS v ${rows}) d`);
+    const order = [amountOf(first), ...from.sources.flatMap(keyOf)].join(', ');
+    return ordered(`SELECT ${order}, ${value} ${rows} ORDER BY ${order}${this.#limit()}`);
+  }
+
   #lookup(): Generated {
     const from = this.#from();
     return unordered(`SELECT ${this.#selectList(from)} FROM ${from.sql}${where(this.#narrowed(from))}`);
