@@ -25,7 +25,9 @@ export {
   handleOfEntry,
   IndexCodec,
   type IndexEntry,
+  partitionOfEntry,
   truncateToPrefix,
+  withEntryPartition,
 } from './encoding/index-codec.ts';
 export { BinaryJsonCursor, decodeJson, encodeJson } from './encoding/json-binary.ts';
 export { encodeMysqlJson } from './encoding/json-mysql-binary.ts';
@@ -74,7 +76,7 @@ export {
   tablePrefix,
   tableRange,
 } from './encoding/table-keys.ts';
-export { indexRanges, keyUnder, recordRanges, storedIds, tableRanges } from './encoding/table-ranges.ts';
+export { indexRanges, keyUnder, rangeIds, recordRanges, storedIds, tableRanges } from './encoding/table-ranges.ts';
 export {
   instantOf,
   isSkipped,
@@ -262,6 +264,8 @@ export {
   type IndexColumn,
   type IndexInfo,
   identityOf,
+  isClusteredKey,
+  isGlobalIndex,
   isOrderedIndex,
   isVectorIndex,
   lacksSpatialEntries,

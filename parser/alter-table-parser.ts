@@ -4,7 +4,7 @@ import { assert } from '../base/index.ts';
 import type { Identifier, TableName } from './ast.ts';
 import type { AlterTable, AlterTableAction, ColumnPosition, PartitionNames } from './ast-ddl.ts';
 import type { AnalyzeTable, TableMaintenance } from './ast-utility.ts';
-import { DefinitionParser } from './definition-parser.ts';
+import { DefinitionParser, isInTidbComment } from './definition-parser.ts';
 
 const ALGORITHMS = { DEFAULT: 'default', INSTANT: 'instant', INPLACE: 'inplace', COPY: 'copy' } as const;
 const LOCKS = { DEFAULT: 'default', NONE: 'none', SHARED: 'shared', EXCLUSIVE: 'exclusive' } as const;
@@ -146,9 +146,13 @@ export class AlterTableParser extends DefinitionParser {
 
   #drop(): AlterTableAction {
     switch (this.symbol) {
-      case 'PRIMARY':
+      case 'PRIMARY': {
+        const isInComment = isInTidbComment(this.source, this.start);
         this.expect('PRIMARY', 'KEY');
+        // The binlog names the ordinary index that MySQL has in place of a global primary key.
+        if (isInComment && this.isIdentifier()) this.identifier();
         return { kind: 'drop-primary-key' };
+      }
       case 'FOREIGN': {
         this.expect('FOREIGN', 'KEY');
         const ifExists = this.condition('exists');

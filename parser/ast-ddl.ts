@@ -55,8 +55,8 @@ export type ColumnOption =
   | { readonly kind: 'auto-increment' }
   /** SERIAL DEFAULT VALUE, which implies AUTO_INCREMENT and NOT NULL. */
   | { readonly kind: 'serial-default' }
-  | { readonly kind: 'primary-key'; readonly clustered: boolean | undefined }
-  | { readonly kind: 'unique' }
+  | { readonly kind: 'primary-key'; readonly clustered: boolean | undefined; readonly global?: boolean }
+  | { readonly kind: 'unique'; readonly global?: boolean }
   | { readonly kind: 'key' }
   | { readonly kind: 'comment'; readonly text: string }
   | { readonly kind: 'collate'; readonly collation: string }
@@ -200,6 +200,8 @@ export interface Partitioning {
   readonly count: number | undefined;
   readonly subpartition: { readonly method: PartitionMethod; readonly count: number | undefined } | undefined;
   readonly definitions: readonly PartitionDefinition[];
+  /** UPDATE INDEXES (name GLOBAL | LOCAL, …) (TiDB). */
+  readonly updatedIndexes?: readonly { readonly name: string; readonly global: boolean }[];
 }
 
 export type PartitionMethod =

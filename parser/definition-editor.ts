@@ -70,6 +70,35 @@ export class DefinitionEditor {
     }
   }
 
+  /** Moves clauses into comments that Shoal executes and MySQL skips. */
+  hideFromMysql(key: ClauseKey): void {
+    const { source, starts, ends } = this.#tokens;
+    for (const { from, to } of this.#find(key)) {
+      const start = starts[from] ?? 0;
+      if (isInTidbComment(source, start)) continue;
+      let words = '';
+      for (let i = from; i < to; i++) {
+        this.#omitted.add(i);
+        words += (i > from && starts[i] !== ends[i - 1] ? ' ' : '') + source.slice(starts[i], ends[i]);
+      }
+      // Executable comments do not nest, and mysqldump puts the body of an event into one.
+      const isNested = source.lastIndexOf('/*!', start) > source.lastIndexOf('*/', start);
+      this.#inserted.set(to - 1, isNested ? `*/ /*T! ${words} */ /*! ` : `/*T! ${words} */`);
+    }
+  }
+
+  /** Inserts actions before the remaining ones of an ALTER TABLE. Call it after all other edits. */
+  prependActions(actions: readonly string[]): void {
+    const [table] = this.#find('altered-table');
+    if (table === undefined || actions.length === 0) return;
+    this.#omitLeftovers();
+    const { symbols } = this.#tokens;
+    const next = symbols.findIndex((_, i) => i >= table.to && (!this.#omitted.has(i) || this.#inserted.has(i)));
+    const endsList = next === symbols.length - 1 || /^(;|PARTITION|REMOVE)$/.test(symbols[next] ?? '');
+    const earlier = this.#inserted.get(table.to - 1) ?? ' ';
+    this.#inserted.set(table.to - 1, earlier + sourceOf(`${actions.join(', ')}${endsList ? '' : ','} `));
+  }
+
   toString(): string {
     const { source, starts, ends } = this.#tokens;
     this.#omitLeftovers();

@@ -71,6 +71,7 @@ export type ClauseKey =
   | 'extension'
   | 'altered-table'
   | 'algorithm'
+  | 'batch'
   | 'lock'
   | 'encryption'
   | 'read-only'
@@ -159,14 +160,14 @@ export class DefinitionParser extends DmlParser {
         return { kind: 'serial-default' };
       case 'PRIMARY':
         this.expect('PRIMARY', 'KEY');
-        return { kind: 'primary-key', clustered: this.#clustered() };
+        return { kind: 'primary-key', clustered: this.#clustered(), ...this.#indexScope() };
       case 'KEY':
         this.index++;
-        return { kind: 'primary-key', clustered: this.#clustered() };
+        return { kind: 'primary-key', clustered: this.#clustered(), ...this.#indexScope() };
       case 'UNIQUE':
         this.index++;
         this.accept('KEY');
-        return { kind: 'unique' };
+        return { kind: 'unique', ...this.#indexScope() };
       case 'REFERENCES':
         return { kind: 'references', references: this.#references() };
       case 'CHECK':
@@ -219,6 +220,14 @@ export class DefinitionParser extends DmlParser {
     if (word === undefined) return undefined;
     this.clause(this.index - 1, 'extension');
     return word === 'CLUSTERED';
+  }
+
+  /** Parses an optional GLOBAL or LOCAL. */
+  #indexScope(): { readonly global: boolean } | undefined {
+    const word = this.acceptOneOf('GLOBAL', 'LOCAL');
+    if (word === undefined) return undefined;
+    this.clause(this.index - 1, 'extension');
+    return { global: word === 'GLOBAL' };
   }
 
   #columnCheck(): ColumnOption {
@@ -374,10 +383,8 @@ export class DefinitionParser extends DmlParser {
     else if (this.accept('COMMENT')) options.comment = this.joinedText();
     else if (this.acceptOneOf('VISIBLE', 'INVISIBLE')) options.visible = symbol === 'VISIBLE';
     else if (this.isAny('CLUSTERED', 'NONCLUSTERED')) options.clustered = this.#clustered();
-    else if (this.acceptOneOf('GLOBAL', 'LOCAL')) {
-      options.global = symbol === 'GLOBAL';
-      this.clause(from, 'extension');
-    } else if (this.accept('WITH')) {
+    else if (this.isAny('GLOBAL', 'LOCAL')) options.global = this.#indexScope()?.global;
+    else if (this.accept('WITH')) {
       this.expect('PARSER');
       options.parser = this.identifier().name;
     } else if (this.acceptOption('KEY_BLOCK_SIZE')) this.integer();
@@ -518,7 +525,14 @@ export class DefinitionParser extends DmlParser {
     const definitions = this.is('(') ? this.partitionDefinitions() : [];
     const problem = definitions.length === 0 ? undefined : problemOf({ method, count, subpartition, definitions });
     if (problem !== undefined) throw syntaxError(this.source, start, problem);
-    return { method, count, subpartition, definitions };
+    const from = this.index;
+    if (!this.acceptAll('UPDATE', 'INDEXES')) return { method, count, subpartition, definitions };
+    const updatedIndexes = this.listInParentheses(() => ({
+      name: this.accept('PRIMARY') ? 'PRIMARY' : this.identifier().name,
+      global: this.expectOneOf('GLOBAL', 'LOCAL') === 'GLOBAL',
+    }));
+    this.clause(from, 'extension');
+    return { method, count, subpartition, definitions, updatedIndexes };
   }
 
   #partitionMethod(): PartitionMethod {

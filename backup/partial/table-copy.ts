@@ -1,7 +1,15 @@
 /** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
 
-import type { Key, KeyRange, KvPair, TableId } from '../../base/index.ts';
-import { isRecordKey, keyUnder, storedIds, tableIdOfKey, tablePrefix } from '../../engine/index.ts';
+import { defined, type Key, type KeyRange, type KvPair, type TableId } from '../../base/index.ts';
+import {
+  isRecordKey,
+  keyUnder,
+  partitionOfEntry,
+  rangeIds,
+  tableIdOfKey,
+  tablePrefix,
+  withEntryPartition,
+} from '../../engine/index.ts';
 import { dataRanges, type TableCopy } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { pairsWithin } from '../copied-file.ts';
@@ -79,6 +87,7 @@ export async function readAll(source: PairSource, ranges: readonly KeyRange[]): 
 /** Where the keys of a table or of one of its partitions go. */
 interface Destination {
   readonly copy: TableCopy;
+  readonly id: TableId;
   readonly prefix: Key;
 }
 
@@ -90,10 +99,18 @@ export async function copyTables(
 ): Promise<ReadonlyMap<number, number>> {
   const destinations = new Map<number | undefined, Destination>();
   for (const copy of copies) {
-    const newIds = storedIds(copy.to);
-    for (const [at, id] of storedIds(copy.from).entries())
-      destinations.set(id, { copy, prefix: tablePrefix(newIds[at] as TableId) });
+    const oldIds = rangeIds(copy.from);
+    for (const [at, id] of rangeIds(copy.to).entries())
+      destinations.set(oldIds[at], { copy, id, prefix: tablePrefix(id) });
   }
+  // The entries of a global index contain the ids of partitions, which can also change their order.
+  const withNewPartitions = ({ to }: TableCopy, entries: readonly KvPair[]): readonly KvPair[] =>
+    entries
+      .map((entry) => {
+        const partition = defined(destinations.get(partitionOfEntry(entry.value)), 'an index entry has a partition');
+        return withEntryPartition(to, entry, partition.id);
+      })
+      .sort((left, right) => (left.key < right.key ? -1 : 1));
   const boundaries = source.boundaries.flatMap((key) => {
     const destination = destinations.get(tableIdOfKey(key));
     return destination === undefined ? [] : [keyUnder(destination.prefix, key)];
@@ -110,8 +127,9 @@ export async function copyTables(
       if (group.length === 0) groups.set(destination, group);
       group.push({ key: keyUnder(destination.prefix, key), value });
     }
-    for (const [{ copy }, pairs] of groups) {
-      await writeRows(storage, pairs, () => copy.from.name);
+    for (const [{ copy, id }, pairs] of groups) {
+      const isGlobal = id === copy.to.id && copy.to.partitioning !== undefined;
+      await writeRows(storage, isGlobal ? withNewPartitions(copy, pairs) : pairs, () => copy.from.name);
       counts.set(copy.to.id, (counts.get(copy.to.id) ?? 0) + pairs.filter(({ key }) => isRecordKey(key)).length);
     }
   });

@@ -3,7 +3,7 @@
  * and CREATE VIEW.
  */
 
-import { findCharset } from '../../engine/index.ts';
+import { findCharset, isGlobalIndex } from '../../engine/index.ts';
 import {
   type CreateTable,
   type CreateView,
@@ -40,6 +40,8 @@ export function tableText(statement: CreateTable, { job, database, schema }: Ddl
   if (statement.as === undefined && !usesExtensions(statement)) return job.query;
   const table = schema.tableNamed(job.database, job.table);
   if (table === undefined) return job.query;
+  // Such a statement was already normalized when it ran.
+  if (statement.as === undefined && table.indexes.some(isGlobalIndex)) return job.query;
   const shown = showCreateTable(job.database, table, 1n);
   return shown.replace(quoteIdentifier(table.name), () => nameIn(database, statement.table));
 }

@@ -4,7 +4,7 @@
  * to another partition. This file decides which changes must therefore not share an event.
  */
 
-import type { Datum, TableInfo } from '../../engine/index.ts';
+import { type Datum, isClusteredKey, isGlobalIndex, type TableInfo } from '../../engine/index.ts';
 import { isSameInImage } from '../format/rows-event.ts';
 import type { TableFormat } from '../format/table-format.ts';
 
@@ -21,7 +21,10 @@ export interface HashScanRisks {
 
 /** Returns undefined if a replica uses no hash scan for the table, or if that cannot fail. */
 export function hashScanRisks(table: TableInfo, format: TableFormat): HashScanRisks | undefined {
-  if (format.primaryKey.length > 0 || (format.uniqueKey ?? []).length > 0) return undefined;
+  const hasKey = format.primaryKey.length > 0 || (format.uniqueKey ?? []).length > 0;
+  // A global key may be an ordinary index on the replica.
+  const mayLackKey = table.indexes.some(isGlobalIndex) && !table.indexes.some(isClusteredKey);
+  if (hasKey && !mayLackKey) return undefined;
   const selfReferences = table.foreignKeys.filter(
     ({ referencedDatabase, referencedTable }) =>
       referencedDatabase === format.database && referencedTable === table.name,

@@ -4,9 +4,21 @@
  * The key is `t` table-id `_i` index-id, followed by one part for each column. In a non-unique index, or if a value is
  * NULL, the row's handle is appended. The value holds the handle of a unique entry, and the original strings of columns
  * that cannot be recovered from their sort keys ("restored data", stored as a row in format v2).
+ *
+ * The value of an entry in a global index also holds the id of the row's partition. Hidden row ids can repeat across
+ * partitions, so where one is part of the key, the partition id precedes it there too.
  */
 
-import { AssertionError, assert, type Key, partOf } from '../../base/index.ts';
+import {
+  AssertionError,
+  assert,
+  decodeInt64,
+  defined,
+  encodeInt64,
+  type Key,
+  partOf,
+  type TableId,
+} from '../../base/index.ts';
 import type { ColumnInfo, IndexColumn, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
@@ -23,11 +35,13 @@ import { type Handle, handleInIndexKey, INDEX_VALUES_START, indexPrefix } from '
 import { timestampFromUtc, timestampToUtc } from './time-zone-shift.ts';
 
 const VERSION_FLAG = 125;
+const PARTITION_FLAG = 126;
 const COMMON_HANDLE_FLAG = 127;
 const CLUSTERED_VERSION = 1;
 /** Values with options are padded to this length, so that they cannot be mistaken for a bare handle. */
 const MIN_VALUE_BYTES = 10;
 const HANDLE_BYTES = 8;
+const PARTITION_BYTES = 8;
 /** The value of an entry whose key holds all its information. */
 const BARE_VALUE = Buffer.of(0x30);
 
@@ -54,6 +68,8 @@ export class IndexCodec {
   readonly prefix: Key;
   readonly layout: EntryLayout;
   readonly #table: TableInfo;
+  /** The handles of a global index end with the partition id. */
+  readonly #isGlobal: boolean;
   readonly #columns: readonly ColumnInfo[];
   /** The columns that are stored as restored data in the value, and their encoder. Empty if no column needs it. */
   readonly #restored: readonly ColumnInfo[];
@@ -72,7 +88,8 @@ export class IndexCodec {
       assert(column !== undefined, `index ${index.name} has column ${columnOffset}`);
       return column;
     });
-    this.#integerKeys = IntegerKeys.of(table, index, this.#columns);
+    this.#isGlobal = index.global === true;
+    this.#integerKeys = this.#isGlobal ? undefined : IntegerKeys.of(table, index, this.#columns);
     this.#restored = restoredColumns(table, index, this.#columns);
     this.#restoredEncoder = this.#restored.length > 0 ? RowEncoder.ofTableRows(this.#restored) : undefined;
   }
@@ -106,8 +123,7 @@ export class IndexCodec {
   #encodeParts(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
     const parts = this.#parts(row, zone);
     const distinct = this.index.unique && !parts.hasNull;
-    const { isCommonHandle } = this.#table;
-    const key = distinct ? parts.key : parts.key + handleInIndexKey(handle, isCommonHandle);
+    const key = distinct ? parts.key : parts.key + this.#keySuffix(handle);
     return { key: key as Key, value: this.#value(row, handle, distinct, zone), distinct };
   }
 
@@ -117,7 +133,14 @@ export class IndexCodec {
     if (key !== undefined) return key;
     const parts = this.#parts(row, zone);
     if (this.index.unique && !parts.hasNull) return parts.key as Key;
-    return (parts.key + handleInIndexKey(handle, this.#table.isCommonHandle)) as Key;
+    return (parts.key + this.#keySuffix(handle)) as Key;
+  }
+
+  #keySuffix(handle: Handle): string {
+    const { isCommonHandle, pkIsHandle } = this.#table;
+    if (!this.#isGlobal) return handleInIndexKey(handle, isCommonHandle);
+    const suffix = handleInIndexKey(handle.slice(0, -PARTITION_BYTES), isCommonHandle);
+    return isCommonHandle || pkIsHandle ? suffix : partitionOption(handle) + suffix;
   }
 
   /** Returns the key prefix of the entries with the given values in their leading columns. */
@@ -133,7 +156,9 @@ export class IndexCodec {
   }
 
   decodeHandle(key: Key, value: Uint8Array): Handle {
-    return handleOfEntry(this.layout, key, value);
+    const handle = handleOfEntry(this.layout, key, value);
+    if (!this.#isGlobal) return handle;
+    return handle + encodeInt64(defined(partitionOfEntry(value), 'an entry of a global index names its partition'));
   }
 
   /** Returns the values of all index columns. */
@@ -203,11 +228,53 @@ export class IndexCodec {
 
   #value(row: readonly Datum[], handle: Handle, distinct: boolean, zone: TimeZone): Buffer {
     const restored = this.#restoredEncoder?.encode(row, zone);
-    if (this.#table.isCommonHandle) return clusteredValue(distinct ? handle : undefined, restored);
-    if (restored === undefined) return distinct ? Buffer.from(unsignHandle(handle), 'latin1') : BARE_VALUE;
-    const tail = distinct ? Buffer.from(unsignHandle(handle), 'latin1') : padding(1 + restored.length);
-    return Buffer.concat([Buffer.of(tail.length), restored, tail]);
+    if (!this.#isGlobal) return this.#valueWith(handle, distinct, restored);
+    const partition = Buffer.from(partitionOption(handle), 'latin1');
+    const options = restored === undefined ? partition : Buffer.concat([partition, restored]);
+    return this.#valueWith(handle.slice(0, -PARTITION_BYTES), distinct, options);
   }
+
+  /** `options` are the partition id and the restored data, as far as the entry has them. */
+  #valueWith(handle: Handle, distinct: boolean, options: Buffer | undefined): Buffer {
+    if (this.#table.isCommonHandle) return clusteredValue(distinct ? handle : undefined, options);
+    if (options === undefined) return distinct ? Buffer.from(unsignHandle(handle), 'latin1') : BARE_VALUE;
+    const tail = distinct ? Buffer.from(unsignHandle(handle), 'latin1') : padding(1 + options.length);
+    return Buffer.concat([Buffer.of(tail.length), options, tail]);
+  }
+}
+
+function partitionOption(handle: Handle): string {
+  return String.fromCharCode(PARTITION_FLAG) + handle.slice(-PARTITION_BYTES);
+}
+
+/** Returns the offset in a value at which the partition id and the restored data may follow. */
+function optionsStart(bytes: Buffer): number {
+  const at = bytes[1] === VERSION_FLAG ? 3 : 1;
+  return bytes[at] === COMMON_HANDLE_FLAG ? at + 3 + bytes.readUInt16BE(at + 1) : at;
+}
+
+/** Returns the partition of an entry's row, or undefined if the value is not from a global index. */
+export function partitionOfEntry(value: Uint8Array): TableId | undefined {
+  if (value.length <= HANDLE_BYTES) return undefined;
+  const bytes = asBuffer(value);
+  const at = optionsStart(bytes);
+  if (bytes[at] !== PARTITION_FLAG) return undefined;
+  return Number(decodeInt64(bytes.toString('latin1', at + 1, at + 1 + PARTITION_BYTES), 0)) as TableId;
+}
+
+/** Returns an entry of a global index of `table` as it would be if the row's partition had the id `partition`. */
+export function withEntryPartition(
+  table: TableInfo,
+  { key, value }: { readonly key: Key; readonly value: Uint8Array },
+  partition: TableId,
+): { readonly key: Key; readonly value: Uint8Array } {
+  const id = encodeInt64(partition);
+  const bytes = Buffer.from(value);
+  bytes.write(id, optionsStart(bytes) + 1, 'latin1');
+  const hasRowIdInKey = !table.pkIsHandle && !table.isCommonHandle && bytes[0] !== HANDLE_BYTES;
+  if (!hasRowIdInKey) return { key, value: bytes };
+  const end = key.length - HANDLE_BYTES - 1;
+  return { key: (key.slice(0, end - PARTITION_BYTES) + id + key.slice(end)) as Key, value: bytes };
 }
 
 /** Returns the handle of an entry, from its value or from the end of its key. */
@@ -241,9 +308,8 @@ function handleInKey({ isCommonHandle, descending }: EntryLayout, key: Key): Han
 function restoredRow(value: Uint8Array): Buffer | undefined {
   if (value.length <= HANDLE_BYTES) return undefined;
   const bytes = asBuffer(value);
-  let at = 1;
-  if (bytes[at] === VERSION_FLAG) at += 2;
-  if (bytes[at] === COMMON_HANDLE_FLAG) at += 3 + bytes.readUInt16BE(at + 1);
+  let at = optionsStart(bytes);
+  if (bytes[at] === PARTITION_FLAG) at += 1 + PARTITION_BYTES;
   const end = bytes.length - (bytes[0] as number);
   return at < end && bytes[at] === ROW_VERSION ? partOf(bytes, at, end) : undefined;
 }
@@ -263,13 +329,13 @@ function restoredColumns(table: TableInfo, index: IndexInfo, columns: readonly C
   return index.primary ? own : [...new Set([...own, ...ofHandle])];
 }
 
-function clusteredValue(handle: Handle | undefined, restored: Buffer | undefined): Buffer {
+function clusteredValue(handle: Handle | undefined, options: Buffer | undefined): Buffer {
   const parts: Buffer[] = [Buffer.of(0, VERSION_FLAG, CLUSTERED_VERSION)];
   if (handle !== undefined) {
     if (handle.length > 0xffff) throw new AssertionError('common handle is longer than its length field');
     parts.push(Buffer.of(COMMON_HANDLE_FLAG, handle.length >> 8, handle.length & 255), Buffer.from(handle, 'latin1'));
   }
-  if (restored !== undefined) parts.push(restored);
+  if (options !== undefined) parts.push(options);
   return Buffer.concat(parts);
 }
 

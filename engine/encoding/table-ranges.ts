@@ -1,14 +1,15 @@
 /**
  * The key ranges of a table. Its data is stored under the table id or, if it is partitioned, under the ids of its
- * partitions.
+ * partitions. Only the global indexes of a partitioned table are stored under the table id.
  */
 
-import type { IndexId, Key, KeyRange, TableId } from '../../base/index.ts';
+import type { Key, KeyRange, TableId } from '../../base/index.ts';
 import { partitionLeaves } from '../schema/partitioning.ts';
-import type { TableInfo } from '../schema/schema.ts';
+import { type IndexInfo, isGlobalIndex, type TableInfo } from '../schema/schema.ts';
 import { indexRange, recordRange, tablePrefix, tableRange } from './table-keys.ts';
 
 type Stored = Pick<TableInfo, 'id' | 'partitioning'>;
+type Indexed = Stored & Pick<TableInfo, 'indexes'>;
 
 /** Returns the physical table ids, in partition order. */
 export function storedIds({ id, partitioning }: Stored): readonly TableId[] {
@@ -19,13 +20,18 @@ export function recordRanges(table: Stored): readonly KeyRange[] {
   return storedIds(table).map(recordRange);
 }
 
-/** Returns the ranges of all rows and index entries. */
-export function tableRanges(table: Stored): readonly KeyRange[] {
-  return storedIds(table).map(tableRange);
+/** Returns the ids of all key ranges that hold rows or index entries. */
+export function rangeIds(table: Indexed): readonly TableId[] {
+  return table.indexes.some(isGlobalIndex) ? [table.id, ...storedIds(table)] : storedIds(table);
 }
 
-export function indexRanges(table: Stored, index: IndexId): readonly KeyRange[] {
-  return storedIds(table).map((id) => indexRange(id, index));
+/** Returns the ranges of all rows and index entries. */
+export function tableRanges(table: Indexed): readonly KeyRange[] {
+  return rangeIds(table).map(tableRange);
+}
+
+export function indexRanges(table: Stored, index: IndexInfo): readonly KeyRange[] {
+  return (isGlobalIndex(index) ? [table.id] : storedIds(table)).map((id) => indexRange(id, index.id));
 }
 
 const PREFIX_LENGTH = tablePrefix(0 as TableId).length;

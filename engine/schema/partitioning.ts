@@ -1,6 +1,6 @@
 /**
  * The schema of a partitioned table. Each partition, or each subpartition, has its own physical table id and key range,
- * with local entries for every index.
+ * with local entries for every index that is not global.
  */
 
 import type { TableId } from '../../base/index.ts';

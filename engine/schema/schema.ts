@@ -173,6 +173,11 @@ export interface IndexInfo {
   readonly metric?: IndexMetric | undefined;
   readonly comment: string;
   readonly state: SchemaState;
+  /**
+   * The index spans all partitions of its table, and is stored under the table's own id. It is set only in partitioned
+   * tables. A global primary key is not clustered.
+   */
+  readonly global?: boolean | undefined;
   /** Whether the index was created implicitly for a foreign key. It is dropped when another index can serve the key. */
   readonly implied?: boolean | undefined;
   /**
@@ -211,6 +216,15 @@ export interface CheckInfo {
 /** Returns true for an index that has one entry for each row, ordered by its columns. */
 export function isOrderedIndex({ kind }: IndexInfo): boolean {
   return kind === 'btree' || kind === 'hash';
+}
+
+export function isGlobalIndex(index: IndexInfo | undefined): boolean {
+  return index?.global === true;
+}
+
+/** Returns true for a primary key that is the row handle, and so has no entries of its own. */
+export function isClusteredKey(index: IndexInfo): boolean {
+  return index.primary && !isGlobalIndex(index);
 }
 
 /** Returns true for an index that has exactly one entry for each row. */

@@ -130,7 +130,7 @@ function partsOf(database: string, table: TableInfo): Part[] {
     .filter((index) => !(index.primary && (table.pkIsHandle || table.isCommonHandle)))
     .flatMap((index) => {
       const row = { ...common, IS_INDEX: 1, INDEX_ID: index.id, INDEX_NAME: index.name };
-      return indexRanges(table, index.id).map((range) => ({ range, row }));
+      return indexRanges(table, index).map((range) => ({ range, row }));
     });
   return [...recordRanges(table).map((range) => ({ range, row: common })), ...indexes];
 }

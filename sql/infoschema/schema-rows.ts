@@ -1,6 +1,6 @@
 /** The information_schema tables about databases, indexes, constraints and views, and the list of related providers. */
 
-import type { ForeignKeyInfo, TableInfo } from '../../engine/index.ts';
+import { type ForeignKeyInfo, isClusteredKey, isGlobalIndex, type TableInfo } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
 import { tablesOf } from '../execution/ddl/view-references.ts';
 import { isUpdatable } from '../planning/binder/updatable-view.ts';
@@ -77,6 +77,32 @@ function* statistics(context: VirtualContext): Generator<VirtualRow> {
           INDEX_COMMENT: index.comment,
           IS_VISIBLE: index.invisible ? 'NO' : 'YES',
           EXPRESSION: isExpression ? escapeQuotes(column.generated?.text ?? '') : null,
+        };
+      }
+    }
+  }
+}
+
+function* tidbIndexes(context: VirtualContext): Generator<VirtualRow> {
+  for (const { schema, table } of matchingTables(context)) {
+    for (const index of indexesOf(table)) {
+      for (const [i, { columnOffset, prefixLength }] of index.columns.entries()) {
+        const column = table.columns[columnOffset];
+        const isExpression = column?.isIndexExpression === true;
+        yield {
+          TABLE_SCHEMA: schema,
+          TABLE_NAME: table.name,
+          NON_UNIQUE: index.unique ? 0 : 1,
+          KEY_NAME: index.name,
+          SEQ_IN_INDEX: i + 1,
+          COLUMN_NAME: isExpression ? null : (column?.name ?? null),
+          SUB_PART: prefixLength > 0 ? prefixLength : null,
+          INDEX_COMMENT: index.comment,
+          EXPRESSION: isExpression ? (column.generated?.text ?? null) : null,
+          INDEX_ID: index.id,
+          IS_VISIBLE: index.invisible ? 'NO' : 'YES',
+          CLUSTERED: isClusteredKey(index) ? 'YES' : 'NO',
+          IS_GLOBAL: isGlobalIndex(index) ? 1 : 0,
         };
       }
     }
@@ -282,6 +308,7 @@ export const schemaRows: RowProviders = {
   columns,
   columns_extensions: namesOfColumns,
   statistics,
+  tidb_indexes: tidbIndexes,
   key_column_usage: keyColumnUsage,
   table_constraints: tableConstraints,
   referential_constraints: referentialConstraints,

@@ -17,6 +17,7 @@ import { MYSQL_SCHEMA_TABLES } from './definitions/mysql-schema.ts';
 import { type DefinedTable, parseTables } from './definitions/parse-tables.ts';
 import { PERFORMANCE_SCHEMA_TABLES } from './definitions/performance-schema.ts';
 import { RECYCLE_BIN_TABLE } from './definitions/recycle-bin-table.ts';
+import { TIDB_INDEXES_TABLE } from './definitions/tidb-indexes-table.ts';
 import { VECTOR_INDEX_TABLE } from './definitions/vector-index-table.ts';
 import { jobRows } from './job-rows.ts';
 import { lockRows, transactionRows } from './lock-rows.ts';
@@ -48,7 +49,7 @@ const NO_ROWS: RowProvider = () => [];
 export const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowProviders])[] = [
   [
     'information_schema',
-    INFORMATION_SCHEMA_TABLES + RECYCLE_BIN_TABLE + VECTOR_INDEX_TABLE,
+    INFORMATION_SCHEMA_TABLES + RECYCLE_BIN_TABLE + VECTOR_INDEX_TABLE + TIDB_INDEXES_TABLE,
     {
       ...schemaRows,
       ...serverRows,

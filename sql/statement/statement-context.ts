@@ -24,6 +24,7 @@ import type { OkResult, ResultColumn } from './result.ts';
 import type { StatementAccess } from './statement-access.ts';
 
 export interface IndexedTable {
+  readonly table: TableInfo;
   /** Returns the index entries of the row that is stored as `value` under `key`. */
   entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array>;
 }

@@ -175,3 +175,20 @@ for (const scope of ['DATABASE *', 'DATABASE shop']) {
     assert.deepEqual(await rows('SHOW TABLES FROM hr'), []);
   });
 }
+
+test('global indexes refer to the new partitions of a table that is restored under another name', async () => {
+  await using server = await openBackedServer(new MemoryDisk(), ONE);
+  await run(server, 'CREATE DATABASE d', 'USE d');
+  for (const [at, key] of ['(id)', '(s, id)', '(s) GLOBAL'].entries()) {
+    await run(
+      server,
+      `CREATE TABLE t${at} (id INT, s VARCHAR(9), v INT, PRIMARY KEY ${key}, UNIQUE (v) GLOBAL, KEY (v DESC, s(1)) GLOBAL) PARTITION BY HASH (id) PARTITIONS 3`,
+      // The partition ids are then no longer in ascending order.
+      `ALTER TABLE t${at} TRUNCATE PARTITION p0`,
+      `INSERT INTO t${at} VALUES (0, 'a', NULL), (1, 'ab', NULL), (2, 'ac', 7)`,
+    );
+  }
+  await run(server, `BACKUP DATABASE d TO ${TARGET}`, `RESTORE DATABASE d AS e FROM ${TARGET}`);
+  assert.deepEqual(await contents(server, 'e'), await contents(server, 'd'));
+  assert.match(await refusal(server, "INSERT INTO e.t2 VALUES (3, 'x', 7)"), /^1062/);
+});

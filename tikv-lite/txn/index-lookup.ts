@@ -4,7 +4,7 @@
  */
 
 import { type Key, type KvPair, reportIfDecoderBug } from '../../base/index.ts';
-import { type EntryLayout, handleOfEntry, recordKey, tableIdOfKey } from '../../engine/index.ts';
+import { type EntryLayout, handleOfEntry, partitionOfEntry, recordKey, tableIdOfKey } from '../../engine/index.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { KvService } from './kv-service.ts';
 import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
@@ -44,7 +44,7 @@ export async function withRecords(
 /** Returns undefined if the pair is not an entry of such an index. */
 function recordKeyOf(layout: EntryLayout, { key, value }: KvPair): Key | undefined {
   try {
-    const tableId = tableIdOfKey(key);
+    const tableId = partitionOfEntry(value) ?? tableIdOfKey(key);
     return tableId === undefined ? undefined : recordKey(tableId, handleOfEntry(layout, key, value));
   } catch (error) {
     reportIfDecoderBug(error);

@@ -291,6 +291,7 @@ function dropIndex(draft: TableDraft, name: string): void {
   const index = draft.findIndex(name);
   if (index === undefined) throw sqlErrors.cantDropFieldOrKey(name);
   draft.indexes = draft.indexes.filter((other) => other !== index);
+  draft.namedIndexes.add(index.info.id);
 }
 
 function dropForeignKey(draft: TableDraft, name: string): void {

@@ -10,7 +10,6 @@ import {
   type Datum,
   type EvaluationContext,
   type IndexInfo,
-  identityOf,
   implicitDefault,
   lacksSpatialEntries,
   sqlErrors,
@@ -27,29 +26,29 @@ import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
 import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
-import { withNewRanges } from '../../schema/partition/new-ranges.ts';
 import { promotedKey } from '../../schema/table/promoted-key.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
-import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './alter-partitioning.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
 import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
-import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
+import { withInstantChange } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
 import { followsMysqlCopy, isCopyInMysql, withMysqlDefaults } from './compatibility/mysql-copies.ts';
 import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource, isFromMysql } from './compatibility/source-values.ts';
 import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
-import { exchangePartition } from './exchange-partition.ts';
 import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
-import { isPartitionAction, managePartitions } from './manage-partitions.ts';
 import { onlineChange } from './online-change.ts';
+import { shadowTable } from './online-copy.ts';
 import { addedIndexes, dropIndexes, mayDropOnline, requireUnchanged, SMALL_ROWS } from './online-index.ts';
 import { errorOf, OnlineJob, tableBefore } from './online-job.ts';
+import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
+import { exchangePartition } from './partitions/exchange-partition.ts';
+import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
@@ -71,18 +70,18 @@ import { checkVectorIndexes } from './vector-index.ts';
 export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
   const current = currentTable(context, database, name);
-  const resumed = resumedJob(context, current);
+  const resumed = resumedJob(context, current, node);
   const { withoutWriters = (change) => change() } = context;
-  if (node.actions.some(affectsPartitions)) {
-    await withoutWriters(() => changePartitions(context, database, name, node.actions));
-    return 0;
-  }
   const { unfinished } = context.catalog;
   // An unfinished index without a job is left over from a crash if the table can be locked.
   if (resumed === undefined && (await unfinished.hasLeftovers(current.id))) {
     await withoutWriters(() => unfinished.settle(current.id));
   }
   const before = resumed === undefined ? currentTable(context, database, name) : tableBefore(resumed);
+  if (node.actions.some(affectsPartitions)) {
+    await changePartitions(context, database, before, node.actions);
+    return 0;
+  }
   const draft = new TableDraft(before);
   // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
   const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
@@ -92,9 +91,9 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   applyActions({ ...context, hasSpatialEntries }, database, draft, actions);
   const expiring = withAlteredTtl(context, before, draft.finish(context), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
-  const sharded = await withAlteredSharding(context, before, expiring, node.actions);
-  const partitioned = await withPartitioning(context, sharded, node.actions);
-  const defaulted = isFromMysql(context) ? withMysqlDefaults(context, before, partitioned) : partitioned;
+  const partitioned = await withPartitioning(context, expiring, node.actions);
+  const sharded = await withAlteredSharding(context, before, partitioned, node.actions);
+  const defaulted = isFromMysql(context) ? withMysqlDefaults(context, before, sharded) : sharded;
   const drafted = withInstantChange(before, withOriginDefaults(context, before, defaulted));
   await checkAltered(context, node, before, drafted);
   if (resumed === undefined && !isReplicated) {
@@ -112,7 +111,15 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
   const applying = { ...context, copiesAsMysql: followsMysqlCopy(context, node, before, after) };
   const log: LogChange = (rows) =>
-    logAlteredTable(applying, { place, target: target ?? place, before, after, skipped, rows });
+    logAlteredTable(applying, {
+      place,
+      target: target ?? place,
+      before,
+      after,
+      skipped,
+      named: draft.namedIndexes,
+      rows,
+    });
   log();
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, before, after) : undefined;
@@ -158,14 +165,13 @@ function affectsPartitions(action: ddl.AlterTableAction): boolean {
 async function changePartitions(
   context: DdlContext,
   database: string,
-  name: string,
+  table: TableInfo,
   actions: readonly ddl.AlterTableAction[],
 ): Promise<void> {
   const [action, ...others] = actions;
   if (action === undefined || others.length > 0) {
     throw sqlErrors.notSupportedYet('ALTER TABLE of partitions together with other changes');
   }
-  const table = currentTable(context, database, name);
   checkPartitionsMatchSource(context, table, action);
   if (isPartitionAction(action)) {
     logPartitionChange(context, table);
@@ -174,21 +180,25 @@ async function changePartitions(
   if (action.kind !== 'exchange-partition') return;
   const place = qualify(context, action.table);
   const other = { place, table: currentTable(context, place.database, place.name) };
-  logPartitionChange(context, table, [{ place: { database, name }, table }, other]);
-  await exchangePartition(context, database, withoutInstantChanges(table), action, {
-    place,
-    table: withoutInstantChanges(other.table),
-  });
+  logPartitionChange(context, table, [{ place: { database, name: table.name }, table }, other]);
+  if (other.table.job !== undefined) throw new TableIsChanging(other.table.job);
+  await exchangePartition(context, database, table, action, other);
 }
 
 /**
  * If this statement is the replay of the table's orphaned job, adopts and returns that job. Throws TableIsChanging if
  * the table has any other job.
  */
-function resumedJob({ catalog, job }: DdlContext, { job: id }: TableInfo): DdlJob | undefined {
+function resumedJob(
+  { catalog, job }: DdlContext,
+  { job: id }: TableInfo,
+  { actions }: ddl.AlterTable,
+): DdlJob | undefined {
   if (id === undefined) return undefined;
   const found = catalog.resumed.get(id);
   if (found === undefined || job === undefined || found.query !== job.query) throw new TableIsChanging(id);
+  // The other table may have changed since its rows were copied, so the job is left to be rolled back.
+  if (actions.some(({ kind }) => kind === 'exchange-partition')) throw sqlErrors.cancelledDdlJob();
   catalog.resumed.delete(id);
   job.adopt(found);
   return found;
@@ -363,15 +373,9 @@ async function copyAltered(
 ): Promise<number> {
   const { storage } = context.catalog;
   const copyIds: number[] = [];
-  const empty = await changeSchema(context, (schema) => {
-    const nextId = (): number => beginCopy(schema, before.id, copyIds);
-    return withNewRanges(draft, nextId(), nextId);
-  });
-  const after: TableInfo = {
-    ...empty,
-    identity: identityOf(before),
-    columns: draft.columns.map((column) => ({ ...column, originDefault: undefined })),
-  };
+  const after = await changeSchema(context, (schema) =>
+    shadowTable(before, draft, () => beginCopy(schema, before.id, copyIds)),
+  );
   const evaluation = strictInsert(context.statement.evaluation);
   let mayBeSwapped = false;
   try {
@@ -380,7 +384,9 @@ async function copyAltered(
     const sorted = order ?? (mapping.numbering.column && clusteredOrder(before));
     const keys = sorted && sortedKeys(storage.snapshot(await storage.currentTs()), before, sorted, evaluation);
     const rows = await (keys === undefined
-      ? copyTable(storage, before, after, mapping.map, timeZone, mapping.numbering.column && promotedKey(before))
+      ? copyTable(context.catalog, before, after, mapping.map, timeZone, {
+          rows: mapping.numbering.column && promotedKey(before),
+        })
       : copyInOrder(storage, before, after, mapping.map, timeZone, keys));
     if (mapping.numbering.hasGenerated) log('numbered');
 

@@ -3,10 +3,18 @@
  * so memory stays bounded.
  */
 
-import { type Key, type KeyRange, type KvPair, nextKey, prefixRange } from '../../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  prefixRange,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import {
   type Datum,
   decodeIntHandle,
+  type Handle,
   hasEntryPerRow,
   type IndexInfo,
   recordRanges,
@@ -15,11 +23,14 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
-import { tableCodec } from '../../schema/table/table-codec.ts';
+import type { StoredRow } from '../../schema/table/stored-row.ts';
+import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
-import { TableWriter } from '../../schema/table/table-writer.ts';
+import { TableWriter, valueAt } from '../../schema/table/table-writer.ts';
 
 const BATCH_ROWS = 512;
 const LOCK_WAIT_MS = 50_000;
@@ -83,22 +94,30 @@ export type RowMapping = (row: readonly Datum[], rowNumber: number) => Datum[];
 
 /**
  * Copies all rows of `from`, or those in the key ranges `rows`, into the table `to`, and builds its indexes. If `rows`
- * is an index of `from`, all rows are copied in its order. Hidden row ids are preserved. Throws 1062 on a duplicate
- * key.
+ * is an index of `from`, all rows are copied in its order. Hidden row ids come from `nextRowId` if it is given,
+ * and are otherwise preserved. Throws 1062 on a duplicate key.
  */
 export function copyTable(
-  storage: Storage,
+  { storage, ids }: Pick<Catalog, 'storage' | 'ids'>,
   from: TableInfo,
   to: TableInfo,
   map: RowMapping,
   zone: TimeZone,
-  rows: readonly KeyRange[] | IndexInfo = recordRanges(from),
+  {
+    rows = recordRanges(from),
+    nextRowId,
+  }: {
+    readonly rows?: readonly KeyRange[] | IndexInfo | undefined;
+    readonly nextRowId?: () => ValueOrPromise<bigint>;
+  } = {},
 ): Promise<number> {
   const source = tableCodec(from);
   const target = new TableWriter(to);
   const decoder = source.rowDecoder();
   let number = 0;
-  let lastRowId = 0n;
+  const { hasRowId } = target.codec;
+  const kept =
+    hasRowId && source.hasRowId && nextRowId === undefined ? { ids, from, to: target.codec, zone } : undefined;
   const index = 'id' in rows && from.partitioning === undefined ? source.indexCodec(rows) : undefined;
   const ranges = index === undefined ? ('id' in rows ? recordRanges(from) : rows) : [prefixRange(index.prefix)];
   return forEachBatch(storage, ranges, async (transaction, page) => {
@@ -107,13 +126,37 @@ export function copyTable(
       const oldHandle = source.handleOf(key);
       number++;
       const values = map(decoder.decode(oldHandle, value, zone), number);
-      const keepsRowId = source.hasRowId && target.codec.hasRowId;
-      if (!keepsRowId) lastRowId++;
-      const rowId = keepsRowId ? decodeIntHandle(oldHandle) : lastRowId;
-      const handle = target.codec.handle(values, rowId, zone);
+      const rowId = hasRowId && nextRowId !== undefined ? await nextRowId() : number;
+      const handle =
+        kept === undefined
+          ? target.codec.handle(values, rowId, zone)
+          : await keptRowHandle(kept, transaction, { handle: oldHandle, values });
       await target.copy(transaction, { handle, values }, zone);
     }
   });
+}
+
+/** A copy between two tables with hidden row ids. */
+interface RowIdCopy {
+  readonly ids: Catalog['ids'];
+  readonly from: TableInfo;
+  readonly to: TableCodec;
+  readonly zone: TimeZone;
+}
+
+/**
+ * Returns the handle of a row's copy. After EXCHANGE PARTITION, rows of different partitions can have the same row id.
+ * If two of them meet in one key range, the second gets a new id.
+ */
+export async function keptRowHandle(
+  { ids, from, to, zone }: RowIdCopy,
+  transaction: Transaction,
+  { handle, values }: StoredRow,
+): Promise<Handle> {
+  let copied = to.handle(values, decodeIntHandle(handle), zone);
+  while (from.partitioning !== undefined && (await valueAt(transaction, to.recordKey(copied))) !== undefined)
+    copied = to.handle(values, await ids.allocate(rowIdKey(from.databaseId, from.id)), zone);
+  return copied;
 }
 
 /** Like `copyTable`, in the order of `keys`. Hidden row ids are assigned in that order. */

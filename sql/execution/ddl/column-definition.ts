@@ -28,8 +28,9 @@ import type { ForeignKeyRequest } from './foreign-key.ts';
 export interface BuiltColumn {
   readonly column: ColumnInfo;
   /** Keys and constraints that the column's options declare. */
-  readonly primaryKey: boolean;
-  readonly unique: boolean;
+  /** The options of the keys that the column's definition declares. */
+  readonly primaryKey: Partial<ddl.IndexOptions> | undefined;
+  readonly unique: Partial<ddl.IndexOptions> | undefined;
   readonly checks: readonly Extract<ddl.ColumnOption, { kind: 'check' }>[];
   readonly references: readonly ForeignKeyRequest[];
 }
@@ -61,7 +62,7 @@ export function buildColumn(
 ): BuiltColumn {
   const name = definition.name.name;
   checkName(name);
-  const primaryKey = optionOf(definition, 'primary-key') !== undefined;
+  const primaryKey = optionOf(definition, 'primary-key');
   const autoIncrement =
     optionOf(definition, 'auto-increment') !== undefined || optionOf(definition, 'serial-default') !== undefined;
   const random = optionOf(definition, 'auto-random');
@@ -80,7 +81,7 @@ export function buildColumn(
     { ...defaults, byLanguage: context.byLanguage },
     tolerate,
   );
-  const plain = nullability(definition, given, primaryKey || autoIncrement);
+  const plain = nullability(definition, given, primaryKey !== undefined || autoIncrement);
   const type = withSrid(definition, plain);
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
   if (generated !== undefined) checkGeneratedOptions(definition);
@@ -117,7 +118,7 @@ export function buildColumn(
   return {
     column,
     primaryKey,
-    unique: optionOf(definition, 'unique') !== undefined || optionOf(definition, 'serial-default') !== undefined,
+    unique: optionOf(definition, 'unique') ?? (optionOf(definition, 'serial-default') && {}),
     checks: definition.options.filter((option) => option.kind === 'check'),
     references: definition.options
       .filter((option) => option.kind === 'references')

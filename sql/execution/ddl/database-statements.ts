@@ -12,9 +12,9 @@ import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
 import { databaseAt } from '../../statement/default-database.ts';
-import { checkPartitionedReplica } from './alter-partitioning.ts';
 import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
 import { changeSchema, charsetCollation, type DdlContext, databaseFor, failUnless } from './ddl-context.ts';
+import { checkPartitionedReplica } from './partitions/alter-partitioning.ts';
 import { chosenPolicy } from './placement-options.ts';
 import { recycleDatabase } from './recovery/recycle.ts';
 

@@ -51,6 +51,7 @@ export async function executeDdl(
     indexesStopwords: await wantsStopwords(context),
     hasSpatialEntries: await features.isActive('spatial-entries'),
     knowsShardedIds: await features.isActive('sharded-ids'),
+    knowsGlobalIndexes: await features.isActive('global-indexes'),
     knowsTtl: await features.isActive('row-expiry'),
     knowsVectors: await features.isActive('vectors'),
   };

@@ -25,7 +25,7 @@ export interface IndexRequest {
   readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
   readonly name: string | undefined;
   readonly parts: readonly ddl.KeyPart[];
-  readonly options: ddl.IndexOptions | undefined;
+  readonly options: Partial<ddl.IndexOptions> | undefined;
   /** True for the implicit index of a foreign key. */
   readonly implied?: boolean;
 }
@@ -83,6 +83,7 @@ export function buildIndex(
     kind: isText ? request.type : arrays.length > 0 ? 'array' : 'btree',
     comment: request.options?.comment ?? '',
     state: 'public',
+    ...(request.options?.global === true && request.options.clustered !== true ? { global: true } : {}),
     ...(request.implied === true ? { implied: true } : {}),
     ...(request.options?.using === 'btree' ? { namesBtree: true } : {}),
     ...(request.type === 'fulltext' ? { hasWords: true } : {}),
@@ -227,7 +228,7 @@ export function warnOfDuplicateIndexes(
   const seen = new Set<string>();
   for (const index of indexes.toSorted((left, right) => left.id - right.id)) {
     if (index.primary || index.columns.some((part) => columns[part.columnOffset]?.isIndexExpression === true)) continue;
-    const form = JSON.stringify([index.kind, index.metric, index.unique, index.columns]);
+    const form = JSON.stringify([index.kind, index.metric, index.unique, index.global, index.columns]);
     if (seen.has(form) && !old.some(({ id }) => id === index.id)) {
       warnOf(statement, sqlErrors.dupIndex(index.name, database, name));
     }

@@ -17,6 +17,7 @@ import {
   nextKey,
   readBinary,
   reportIfBug,
+  type TableId,
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
@@ -35,14 +36,16 @@ import {
   IndexCodec,
   type IndexInfo,
   indexRange,
+  isGlobalIndex,
   nullRow,
   type Operator,
   type PackedRows,
   type RowDecoder,
-  recordRange,
   Sort,
   spatialKeyOf,
+  storedIds,
   type TableInfo,
+  tableIdOfKey,
 } from '../../../engine/index.ts';
 import {
   type BulkWrite,
@@ -51,8 +54,9 @@ import {
   type Storage,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
-import type { TableCodec } from '../../schema/table/table-codec.ts';
-import { isEmptyRange } from '../../schema/table/table-scan.ts';
+import { idInHandle } from '../../schema/partition/partition-keys.ts';
+import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { isEmptyRange, recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 
 /** The number of rows per read. */
@@ -76,18 +80,37 @@ export interface IndexLoad {
 export async function loadIndexes(
   load: IndexLoad,
   table: TableInfo,
-  [first, ...others]: readonly IndexInfo[],
+  indexes: readonly IndexInfo[],
   from?: Key,
+): Promise<number> {
+  let rows = 0;
+  const reached: IndexLoad['reached'] = (inRange, position) => load.reached?.(rows + inRange, position);
+  for (const [at, range] of recordRangesFrom(storedIds(table), from).entries()) {
+    load.evaluation.checkInterrupted();
+    if (at > 0) await reached(0, range.start);
+    rows += await loadRange({ ...load, reached }, table, indexes, range);
+  }
+  return rows;
+}
+
+/** `all` contains rows of one partition, or of a table without partitions. */
+async function loadRange(
+  load: IndexLoad,
+  table: TableInfo,
+  [first, ...others]: readonly IndexInfo[],
+  all: KeyRange,
 ): Promise<number> {
   if (first === undefined) return 0;
   const { storage } = load;
-  const all = recordRange(table.id);
+  // A partition with its local indexes is stored like a table of its own.
+  const source: TableInfo = { ...table, id: tableIdOfKey(all.start) as TableId, partitioning: undefined };
+  const ownerOf = (index: IndexInfo): TableInfo => (isGlobalIndex(index) ? table : source);
   // The index is usually empty. Reading it once caches that fact, so the store need not check it for each batch.
-  for (const { id } of [first, ...others])
-    await isEmptyRange(storage.snapshot(await storage.currentTs()), indexRange(table.id, id));
+  for (const index of [first, ...others])
+    await isEmptyRange(storage.snapshot(await storage.currentTs()), indexRange(ownerOf(index).id, index.id));
   let rows = 0;
   const loadOf = (index: IndexInfo): RangeLoader =>
-    new RangeLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, table, index);
+    new RangeLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, source, ownerOf(index), index);
   const finish = async (window: LoadedRange): Promise<void> => {
     if (!(await window.isCommitted)) await loadOf(first).loadAll(window.range, window.rows >> 1);
     for (const index of others) await loadOf(index).loadAll(window.range);
@@ -95,7 +118,7 @@ export async function loadIndexes(
     if (window.next !== undefined) await load.reached?.(rows, window.next);
   };
   // The next window is read while the previous one commits.
-  let window = await loadOf(first).load({ start: from ?? all.start, end: all.end });
+  let window = await loadOf(first).load(all);
   while (window.next !== undefined) {
     const following = await loadOf(first).load({ start: window.next, end: all.end });
     await finish(window);
@@ -117,10 +140,13 @@ interface LoadedRange {
 class RangeLoader {
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
+  readonly #source: TableCodec;
   readonly #index: IndexCodec;
 
-  constructor(load: IndexLoad, table: TableInfo, index: IndexInfo) {
+  /** The rows are read from `source`, which is `table` or one of its partitions. */
+  constructor(load: IndexLoad, source: TableInfo, table: TableInfo, index: IndexInfo) {
     this.#load = load;
+    this.#source = tableCodec(source);
     this.#writer = new TableWriter(table);
     this.#index = this.#writer.codec.indexCodec(index);
   }
@@ -141,7 +167,7 @@ class RangeLoader {
     const bulk = storage.beginBulkWrite(ts);
     const limit = Math.min(maxRows, bulk.preferredPairs);
     try {
-      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#writer.codec, this.#index, evaluation);
+      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#source, this.#index, evaluation);
       await this.#writeSorted(rows, bulk);
       const isCommitted = committed(bulk.commit());
       // The caller may fail for another reason before it awaits this.
@@ -160,7 +186,8 @@ class RangeLoader {
     const { columns } = this.#index.index;
     const items = columns.map(({ descending }, i) => ({ expression: keys[i]!, descending: descending === true }));
     const sorted = new Sort(rows, items, evaluation);
-    const entries = new EntryWriter(this.#load, this.#writer, this.#index, bulk);
+    const suffix = isGlobalIndex(this.#index.index) ? idInHandle(this.#source.table.id) : '';
+    const entries = new EntryWriter(this.#load, this.#writer, this.#index, bulk, suffix);
     try {
       await sorted.open();
       for (let batch = await sorted.next(); batch !== null; batch = await sorted.next()) {
@@ -291,6 +318,8 @@ class EntryWriter {
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
   readonly #bulk: BulkWrite;
+  /** The partition id with which the handles of a global index end. */
+  readonly #handleSuffix: string;
   /** A reusable row in which only the indexed columns are set. */
   readonly #values: Datum[];
   readonly #offsets: readonly number[];
@@ -299,7 +328,8 @@ class EntryWriter {
   #rows = 0;
   readonly #inFlight: Promise<void>[] = [];
 
-  constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite) {
+  constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite, handleSuffix: string) {
+    this.#handleSuffix = handleSuffix;
     this.#load = load;
     this.#writer = writer;
     // The geometries of a spatial index have already been replaced by their keys.
@@ -336,7 +366,7 @@ class EntryWriter {
     let row = from;
     for (; row < end && pending.sizeBytes < BATCH_BYTES; row++) {
       for (let i = 0; i < offsets.length; i++) values[offsets[i]!] = columns[i]!.values[row]!;
-      const handle = handleOf(handles[row]!);
+      const handle = handleOf(handles[row]!) + this.#handleSuffix;
       const entry = codec.encode(values, handle, timeZone);
       const { key } = entry;
       if (entry.distinct) this.#checkUnique(key, handle);
@@ -393,29 +423,7 @@ class EntryWriter {
     for (const { key, value } of pairs) {
       if (!keys.has(key)) continue;
       const handle = this.codec.decodeHandle(key, value);
-      while (!(await this.#writeEntryOf(handle))) this.#load.evaluation.checkInterrupted();
-    }
-  }
-
-  /** Writes the entry of the row as it is now. Returns false after a write conflict. Throws 1062. */
-  async #writeEntryOf(handle: Handle): Promise<boolean> {
-    const { storage, evaluation } = this.#load;
-    const { codec } = this.#writer;
-    const ts = await storage.currentTs();
-    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: ROW_TRANSACTION_BYTES });
-    try {
-      const record = await transaction.get(codec.recordKey(handle));
-      if (record === undefined) return true;
-      const values = codec.rowDecoder().decode(handle, record, evaluation.timeZone);
-      await this.#writer.addEntry(
-        transaction,
-        codec.indexCodec(this.codec.index),
-        { handle, values },
-        evaluation.timeZone,
-      );
-      return await committed(transaction.commit());
-    } finally {
-      await transaction.rollback();
+      await writeEntryOf(this.#load, this.#writer, this.codec.index, handle);
     }
   }
 
@@ -427,5 +435,29 @@ class EntryWriter {
   /** Resolves when all writes in flight have succeeded or failed. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#inFlight);
+  }
+}
+
+/** Writes the entry of a row as it is now, in a transaction that is repeated after a write conflict. Throws 1062. */
+export async function writeEntryOf(
+  { storage, evaluation }: IndexLoad,
+  writer: TableWriter,
+  index: IndexInfo,
+  handle: Handle,
+): Promise<void> {
+  const { codec } = writer;
+  for (;;) {
+    const ts = await storage.currentTs();
+    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: ROW_TRANSACTION_BYTES });
+    try {
+      const record = await transaction.get(codec.recordKey(handle));
+      if (record === undefined) return;
+      const values = codec.rowDecoder().decode(handle, record, evaluation.timeZone);
+      await writer.addEntry(transaction, codec.indexCodec(index), { handle, values }, evaluation.timeZone);
+      if (await committed(transaction.commit())) return;
+    } finally {
+      await transaction.rollback();
+    }
+    evaluation.checkInterrupted();
   }
 }

@@ -8,7 +8,7 @@ import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { copyChange, copyWork } from './online-copy.ts';
+import { onlineCopy, tableCopyPlan } from './online-copy.ts';
 import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, SMALL_ROWS } from './online-index.ts';
 import { type OnlineChange, workOf } from './online-job.ts';
 import { hasFewerRows } from './scan-rows.ts';
@@ -27,8 +27,8 @@ export interface Online {
 export async function onlineChange(context: DdlContext, change: IndexChange): Promise<Online | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
-  // Partitioned tables are always altered with writers blocked.
-  if (job === undefined || before.partitioning !== undefined || after.partitioning !== undefined) return undefined;
+  const isPartitioned = before.partitioning !== undefined || after.partitioning !== undefined;
+  if (job === undefined || (isPartitioned && context.knowsGlobalIndexes !== true)) return undefined;
   const underWay = job.job?.work;
   const kind = underWay?.kind ?? kindOf(context, change);
   if (kind === undefined) return undefined;
@@ -38,8 +38,7 @@ export async function onlineChange(context: DdlContext, change: IndexChange): Pr
       (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
   if (kind === 'index') return { job, change: addIndexChange({ ...context, job }, change), work: workOf(kind, before) };
-  const work = underWay ?? (await copyWork(catalog, change));
-  return { job, change: copyChange({ ...context, job }, change, work, underWay !== undefined), work };
+  return { job, ...(await onlineCopy({ ...context, job }, tableCopyPlan(context, change))) };
 }
 
 function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['kind'] | undefined {

@@ -1,20 +1,25 @@
 /** Online ALTER TABLE by copying to a shadow table while writes continue. */
 
-import type { TableId } from '../../../base/index.ts';
+import { defined, type TableId } from '../../../base/index.ts';
 import {
   decodeIntHandle,
   deriveEvaluation,
+  type EvaluationContext,
   identityOf,
-  recordRange,
+  rangeIds,
+  recordRanges,
   type TableInfo,
   tableRange,
 } from '../../../engine/index.ts';
-import type { Catalog } from '../../schema/catalog/catalog.ts';
+import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
+import { withNewRanges } from '../../schema/partition/new-ranges.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
+import type { RowMapping } from './backfill.ts';
+import type { DdlContext } from './ddl-context.ts';
 import type { IndexChange } from './online-index.ts';
 import { type OnlineChange, type OnlineContext, workOf } from './online-job.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
@@ -26,38 +31,79 @@ import { forgetAllocators } from './table-statements.ts';
 const CATCH_UP_THRESHOLD = 64;
 const MAX_ROUNDS = 50;
 
-/** Allocates the key ranges for a new copy. */
-export async function copyWork(catalog: Catalog, { before, after }: IndexChange): Promise<JobWork> {
-  const [copyId, notesId, handlesId] = await catalog.change((schema) => [
-    schema.reserveId() as TableId,
-    schema.reserveId() as TableId,
-    schema.reserveId() as TableId,
-  ]);
-  return { ...workOf('copy', before), copyId, notesId, ...(keepsHandles(before, after) ? {} : { handlesId }) };
+/** Describes a copy of a whole table, or of some of its partitions. */
+export interface CopyPlan extends Pick<IndexChange, 'before' | 'replace'> {
+  /**
+   * Returns the new definition, and takes the ids of its new key ranges from `nextId`, always in the same order. The
+   * rows of a partition that keeps its id are not copied.
+   */
+  shadow(nextId: () => number): TableInfo;
+  mapping(after: TableInfo, evaluation: EvaluationContext): RowMapping;
+  /** The partitions whose rows are left out. */
+  readonly dropped?: readonly TableId[];
+  /** Runs when the copy is complete and writers are blocked. */
+  beforeSwap?(after: TableInfo): Promise<void>;
 }
 
-export function copyChange(
-  context: OnlineContext,
-  { before, after: draft, replace }: IndexChange,
-  work: JobWork,
-  isResumed: boolean,
-): OnlineChange {
-  const { catalog } = context;
-  const { copyId, notesId, handlesId } = work;
-  if (copyId === undefined || notesId === undefined) throw new Error('table copy job has no key ranges');
-  const noted: TableInfo = { ...before, notesId };
-  const after: TableInfo = {
-    ...draft,
-    id: copyId,
+export function tableCopyPlan(context: DdlContext, { before, after: draft, replace }: IndexChange): CopyPlan {
+  return {
+    before,
+    replace,
+    shadow: (nextId) => shadowTable(before, draft, nextId),
+    mapping: (after, evaluation) => rowMapping(context, before, after, evaluation).map,
+  };
+}
+
+/** Returns the empty table with the definition `draft` into which all rows of `before` are copied. */
+export function shadowTable(before: TableInfo, draft: TableInfo, nextId: () => number): TableInfo {
+  return {
+    ...withNewRanges(draft, nextId(), nextId),
     identity: identityOf(before),
     columns: draft.columns.map((column) => ({ ...column, originDefault: undefined })),
   };
+}
+
+/** Prepares a new copy, or the one that the statement's job has already begun. */
+export async function onlineCopy(
+  context: OnlineContext,
+  plan: CopyPlan,
+): Promise<{ readonly change: OnlineChange; readonly work: JobWork }> {
+  const underWay = context.job.job?.work;
+  const work = underWay ?? (await copyWork(context.catalog, plan));
+  return { change: copyChange(context, plan, work, underWay !== undefined), work };
+}
+
+/** Allocates the key ranges for a new copy. */
+function copyWork(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWork> {
+  return catalog.change((schema) => {
+    const ids: TableId[] = [];
+    const after = shadow(() => {
+      const id = schema.reserveId() as TableId;
+      ids.push(id);
+      return id;
+    });
+    const [copyId, ...partitionIds] = ids;
+    const notesId = schema.reserveId() as TableId;
+    const handlesId = keepsHandles(before, after) ? undefined : (schema.reserveId() as TableId);
+    return { ...workOf('copy', before), copyId, partitionIds, notesId, handlesId };
+  });
+}
+
+function copyChange(context: OnlineContext, plan: CopyPlan, work: JobWork, isResumed: boolean): OnlineChange {
+  const { catalog } = context;
+  const { before, replace } = plan;
+  const { copyId, partitionIds = [], notesId, handlesId } = work;
+  if (copyId === undefined || notesId === undefined) throw new Error('table copy job has no key ranges');
+  const noted: TableInfo = { ...before, notesId };
+  const ids = [copyId, ...partitionIds];
+  const after = plan.shadow(() => defined(ids.shift(), 'a copy job has an id for each new key range'));
+  const hasNewId = after.id !== before.id;
   let copier: TableCopier | undefined;
   return {
     kind: 'copy',
     during: () => noted,
     fill: async ({ position }, report) => {
-      const filling = await openCopier(context, noted, after, {
+      const filling = await openCopier(context, plan, noted, after, {
         handlesId,
         position: isResumed ? (position ?? null) : undefined,
       });
@@ -70,46 +116,61 @@ export function copyChange(
       const { withoutWriters = (alone) => alone() } = context;
       await withoutWriters(async () => {
         while (((await copier?.catchUp()) ?? 0) > 0);
+        await plan.beforeSwap?.(after);
         await change(async (schema) => {
           replace(schema, noted, after);
-          const last = async (key: typeof autoIncrementKey): Promise<bigint> =>
-            (await catalog.ids.peek(key(before.databaseId, before.id))) - 1n;
-          const numbered = await last(autoIncrementKey);
-          const rowId = await last(rowIdKey);
-          const used = rowId > (copier?.lastRowId ?? 0n) ? rowId : (copier?.lastRowId ?? 0n);
-          const { databaseId, id } = after;
-          if (numbered > 0n) schema.transaction.put(autoIncrementKey(databaseId, id), encodeCounter(numbered));
-          if (used > 0n) schema.transaction.put(rowIdKey(databaseId, id), encodeCounter(used));
-          for (const gone of [before.id, notesId, handlesId]) if (gone !== undefined) schema.discard(tableRange(gone));
+          if (hasNewId) await carryCounters(catalog, schema, { before, after }, copier?.lastRowId ?? 0n);
+          const kept = new Set(rangeIds(after));
+          for (const id of [...rangeIds(before), notesId, handlesId])
+            if (id !== undefined && !kept.has(id)) schema.discard(tableRange(id));
         });
-        forgetAllocators(context, before);
+        if (hasNewId) forgetAllocators(context, before);
       });
-      catalog.statistics.add(after.id, copier?.rows ?? 0);
+      if (hasNewId) catalog.statistics.add(after.id, copier?.rows ?? 0);
     },
   };
 }
 
+/** Continues the AUTO_INCREMENT and row id counters under the table's new id. */
+async function carryCounters(
+  { ids }: Catalog,
+  { transaction }: SchemaEdit,
+  { before, after }: Pick<IndexChange, 'before' | 'after'>,
+  lastCopiedRowId: bigint,
+): Promise<void> {
+  const last = async (key: typeof rowIdKey): Promise<bigint> =>
+    (await ids.peek(key(before.databaseId, before.id))) - 1n;
+  const numbered = await last(autoIncrementKey);
+  const rowId = await last(rowIdKey);
+  const used = rowId > lastCopiedRowId ? rowId : lastCopiedRowId;
+  if (numbered > 0n) transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(numbered));
+  if (used > 0n) transaction.put(rowIdKey(after.databaseId, after.id), encodeCounter(used));
+}
+
 async function openCopier(
   context: OnlineContext,
+  { mapping, dropped = [] }: CopyPlan,
   from: TableInfo,
   to: TableInfo,
   { handlesId, position }: { readonly handlesId: TableId | undefined; readonly position: string | null | undefined },
 ): Promise<TableCopier> {
   const evaluation = strictInsert(context.statement.evaluation);
-  const { map } = rowMapping(context, from, to, evaluation);
+  const map = mapping(to, evaluation);
   // A row that is copied again has already raised its warnings.
-  const silent = rowMapping(context, from, to, deriveEvaluation(evaluation, { hear: () => undefined }));
-  const { storage } = context.catalog;
+  const silent = mapping(to, deriveEvaluation(evaluation, { hear: () => undefined }));
+  const { storage, ids } = context.catalog;
   return new TableCopier(
     {
       storage,
+      ids,
       from,
       to,
+      dropped,
       handlesId,
       // Row ids that are kept may have shard bits, and their counter is carried over.
-      firstRowId: position === undefined || keepsHandles(from, to) ? 0n : await lastRowId(context.catalog, to),
+      firstRowId: position === undefined || tableCodec(from).hasRowId ? 0n : await lastRowId(context.catalog, to),
       zone: evaluation.timeZone,
-      map: (row, number) => (number === undefined ? silent.map(row, 1) : map(row, number)),
+      map: (row, number) => (number === undefined ? silent(row, 1) : map(row, number)),
       yieldPoint: () => {
         evaluation.checkInterrupted();
         return evaluation.yieldIfDue?.();
@@ -122,6 +183,12 @@ async function openCopier(
 /** Returns the largest hidden row id in a partially filled copy. */
 async function lastRowId({ storage }: Catalog, table: TableInfo): Promise<bigint> {
   if (table.pkIsHandle || table.isCommonHandle) return 0n;
-  const last = await firstPair(storage.snapshot(await storage.currentTs()), recordRange(table.id), true);
-  return last === undefined ? 0n : BigInt(decodeIntHandle(tableCodec(table).handleOf(last.key)));
+  const snapshot = storage.snapshot(await storage.currentTs());
+  let largest = 0n;
+  for (const range of recordRanges(table)) {
+    const last = await firstPair(snapshot, range, true);
+    const rowId = last === undefined ? 0n : BigInt(decodeIntHandle(tableCodec(table).handleOf(last.key)));
+    if (rowId > largest) largest = rowId;
+  }
+  return largest;
 }

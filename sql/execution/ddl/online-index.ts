@@ -5,6 +5,7 @@ import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
 import {
   hasEntryPerRow,
   type IndexInfo,
+  isGlobalIndex,
   isVectorIndex,
   lacksSpatialEntries,
   type SchemaState,
@@ -17,11 +18,14 @@ import { encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
 import type { OnlineChange, OnlineContext } from './online-job.ts';
+import { needsCopy } from './stored-form.ts';
+import { completeUniqueIndex } from './unique-index-check.ts';
 
 /** Returns whether the two tables differ only in ordinary secondary indexes and spatial indexes. */
 export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {
   const { indexes, nextIndexId } = before;
   if (!encodeTable({ ...after, indexes, nextIndexId }).equals(encodeTable(before))) return false;
+  if (needsCopy(before, after)) return false;
   const [added, dropped] = [addedIndexes(before, after), addedIndexes(after, before)];
   const isPlain = (index: IndexInfo): boolean => !index.primary && hasEntryPerRow(index);
   if (!added.every(isPlain) || !dropped.every((index) => isPlain(index) || lacksSpatialEntries(index))) return false;
@@ -51,7 +55,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
   return {
     kind: 'index',
     during,
-    fill: (work: JobWork, report) => {
+    fill: async (work: JobWork, report) => {
       const { position } = work;
       let hasPosition = position !== undefined;
       const reached = (rowCount: number, key?: Key): Promise<void> | undefined => {
@@ -61,7 +65,12 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
         return report({ rowCount, work: { ...work, position: keyToBytes(key).toString('hex') } });
       };
       const from = position === undefined ? undefined : keyFromBytes(Buffer.from(position, 'hex'));
-      return loadIndexes({ storage: context.catalog.storage, evaluation, reached }, during('write-only'), added, from);
+      const load = { storage: context.catalog.storage, evaluation };
+      const table = during('write-only');
+      const rows = await loadIndexes({ ...load, reached }, table, added, from);
+      for (const index of added)
+        if (index.unique && isGlobalIndex(index)) await completeUniqueIndex(load, table, index);
+      return rows;
     },
     publish: (change) =>
       change((schema) => {
@@ -139,7 +148,7 @@ async function forgetIndexes(context: DdlContext, change: IndexChange): Promise<
 }
 
 /** Makes the statement restart if another gateway has changed the table. */
-export function requireUnchanged({ snapshot }: SchemaEdit, before: TableInfo): void {
+export function requireUnchanged({ snapshot }: Pick<SchemaEdit, 'snapshot'>, before: TableInfo): void {
   const current = snapshot.tableById(before.id);
   if (current === undefined || !isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
 }

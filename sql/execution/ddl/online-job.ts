@@ -5,7 +5,7 @@
 
 import { type KeyRange, reportIfBug, type TableId } from '../../../base/index.ts';
 import {
-  indexRange,
+  indexRanges,
   type SchemaState,
   SqlError,
   sqlErrors,
@@ -203,8 +203,8 @@ export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: un
 function leftovers({ work }: DdlJob, before: TableInfo, current: TableInfo): readonly KeyRange[] {
   const known = new Set(before.indexes.map(({ id }) => id));
   const indexes = current.indexes.filter(({ id }) => !known.has(id));
-  const ranges = [work?.copyId, work?.notesId, work?.handlesId].flatMap((id) =>
+  const ranges = [work?.copyId, work?.notesId, work?.handlesId, ...(work?.partitionIds ?? [])].flatMap((id) =>
     id === undefined ? [] : [tableRange(id as TableId)],
   );
-  return [...indexes.map(({ id }) => indexRange(current.id, id)), ...ranges];
+  return [...indexes.flatMap((index) => indexRanges(current, index)), ...ranges];
 }

@@ -8,6 +8,7 @@ import {
   type EvaluationContext,
   type FieldType,
   fieldTypes,
+  isClusteredKey,
   type Operator,
   RowStore,
   recordRanges,
@@ -57,7 +58,7 @@ export function requestedOrder(
 export function clusteredOrder(table: TableInfo): readonly OrderColumn[] | undefined {
   const key = table.indexes.find(({ primary }) => primary) ?? promotedKey(table);
   if (key === undefined) return undefined;
-  const isScanned = key.primary || table.partitioning === undefined;
+  const isScanned = isClusteredKey(key) || table.partitioning === undefined;
   if (isScanned && key.columns.every(({ descending }) => !descending)) return undefined;
   return key.columns.map(({ columnOffset, descending }) => ({
     column: table.columns[columnOffset] as ColumnInfo,

@@ -1,11 +1,11 @@
 /** Reads the rows that a table has now, for DDL that depends on them. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
-import type { ColumnInfo, Datum, TableInfo } from '../../../engine/index.ts';
+import type { TableId, ValueOrPromise } from '../../../base/index.ts';
+import { type ColumnInfo, type Datum, recordRange, storedIds, type TableInfo } from '../../../engine/index.ts';
 import type { Reader, ScanOptions } from '../../../tikv-lite/index.ts';
 import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
+import { eachPage, RangesScanner, scanRecords } from '../../schema/table/table-scan.ts';
 import type { DdlContext } from './ddl-context.ts';
 
 /** Visits the values of `columns` page by page. `visit` also receives the snapshot that they are read from. */
@@ -25,12 +25,14 @@ export async function scanRows(
   });
 }
 
+/** Counts the rows of the table, or of its partitions `ids`. */
 export async function hasFewerRows(
   { catalog: { storage } }: DdlContext,
   table: TableInfo,
   limit: number,
+  ids: readonly TableId[] = storedIds(table),
 ): Promise<boolean> {
-  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, { limit });
+  const scanner = new RangesScanner(storage.snapshot(await storage.currentTs()), ids.map(recordRange), { limit });
   let rows = 0;
   for await (const page of pagesOf(scanner, limit)) {
     rows += page.length;

@@ -9,6 +9,7 @@ import {
   findCharset,
   INDEX_FUNCTIONS,
   type IndexInfo,
+  isGlobalIndex,
   isVectorIndex,
   type TableInfo,
   textFunction,
@@ -18,10 +19,11 @@ import { quoteAccount, quoteIdentifier, quoteQualified, quoteShownString } from 
 import { AUTO_ID_CACHE } from '../../schema/catalog/id-allocator.ts';
 import { ttlColumn, ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { isUniqueAcrossPartitions } from '../../schema/partition/partition-function.ts';
 import { policyOf } from '../../schema/placement/placed-table.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { byName } from './constraint-names.ts';
-import { partitionText } from './show-partitions.ts';
+import { partitionText } from './partitions/show-partitions.ts';
 import { engineOf, shownOptions } from './table-options.ts';
 import { DISTANCE_NAMES } from './vector-index.ts';
 
@@ -72,7 +74,10 @@ export function showTableWithPolicy(database: string, table: TableInfo, nextId: 
   return createText(database, table, nextId, 'shoal');
 }
 
-/** `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is omitted if it is 1. */
+/**
+ * Returns a definition that MySQL accepts. `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is
+ * omitted if it is 1.
+ */
 export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
   return createText(database, table, nextId, 'mysql');
 }
@@ -85,7 +90,9 @@ function createText(database: string, table: TableInfo, nextId: bigint, dialect:
   const extensions = dialect === 'shoal' ? idCacheText(table) + ttlText(table) : '';
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
-    ...table.indexes.filter(({ state }) => state === 'public').map((index) => indexLine(table, index, dialect)),
+    ...table.indexes
+      .filter(({ state }) => state === 'public')
+      .map((index) => (dialect === 'mysql' ? loggedIndexLine(table, index) : indexLine(table, index, dialect))),
     ...byName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
     ...byName(table.checks).map(
       (check) =>
@@ -250,6 +257,33 @@ function bytesText(value: Uint8Array): string {
 
 /* ------------------------------------------------------------------ keys */
 
+/** The start of the comments that hide the syntax of global indexes from MySQL. */
+export const GLOBAL_INDEX_COMMENT = '/*T![global_index]';
+
+/** Stands for PRIMARY KEY, but names an ordinary index for MySQL. */
+export const DEMOTED_PRIMARY_KEY = `${GLOBAL_INDEX_COMMENT} PRIMARY */ KEY \`_global_primary\``;
+
+/**
+ * Formats an index for the binlog. A key that MySQL cannot enforce is demoted: Shoal reads it as unique, and MySQL as an
+ * ordinary index.
+ */
+export function loggedIndexLine(
+  table: TableInfo,
+  index: IndexInfo,
+  isDemoted = isUniqueAcrossPartitions(table, index),
+): string {
+  const line = indexLine(table, index);
+  if (!isDemoted) return line;
+  return index.primary
+    ? line.replace('PRIMARY KEY', DEMOTED_PRIMARY_KEY)
+    : line.replace('UNIQUE', `${GLOBAL_INDEX_COMMENT} UNIQUE */`);
+}
+
+function scopeText(index: IndexInfo): string {
+  if (!isGlobalIndex(index)) return '';
+  return `${index.primary ? ' /*T![clustered_index] NONCLUSTERED */' : ''} ${GLOBAL_INDEX_COMMENT} GLOBAL */`;
+}
+
 export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect = 'mysql'): string {
   const columns = index.columns.map((part) => {
     const column = table.columns[part.columnOffset];
@@ -261,7 +295,7 @@ export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect =
   const using = index.namesBtree === true ? ' USING BTREE' : '';
   const comment = index.comment === '' ? '' : ` COMMENT ${quoteShownString(index.comment)}`;
   const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;
-  const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}`;
+  const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}${scopeText(index)}`;
   if (isVectorIndex(index)) {
     const name = quoteIdentifier(index.name);
     if (dialect === 'shoal')

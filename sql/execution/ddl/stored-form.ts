@@ -58,9 +58,13 @@ export function needsCopy(before: TableInfo, after: TableInfo): boolean {
   });
 }
 
-/** Returns whether a partition column changes type, which may move rows to other partitions. */
+/** Returns whether the partition columns or their types change, which may move rows to other partitions. */
 function mayMoveRows(before: TableInfo, after: TableInfo): boolean {
   if (after.partitioning === undefined) return false;
+  // KEY () follows the first unique key, so a change of indexes can change the partition columns.
+  const columnIds = (table: TableInfo): string =>
+    String(partitionFunction(table).offsets.map((offset) => table.columns[offset]?.id));
+  if (columnIds(before) !== columnIds(after)) return true;
   return partitionFunction(after).offsets.some((offset) => {
     const column = after.columns[offset];
     const old = before.columns.find(({ id }) => id === column?.id);
@@ -74,6 +78,8 @@ export function isSameType(old: FieldType, next: FieldType | undefined): boolean
 
 /** Returns whether rows have the same handles in both tables. */
 export function keepsHandles(before: TableInfo, after: TableInfo): boolean {
+  // A handle contains the id of its partition.
+  if (before.partitioning !== undefined || after.partitioning !== undefined) return false;
   if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;
   if (!before.pkIsHandle && !before.isCommonHandle) return true;
   const [old, next] = [primaryColumns(before), primaryColumns(after)];

@@ -6,9 +6,13 @@
  * Each page of rows is read at a new timestamp, so it includes all changes logged before that. To catch up, the copier
  * reads the log at some timestamp, deletes the logged rows that it has already copied, and reinserts them as of that
  * timestamp. The copy then equals the table at that timestamp, so a duplicate key in the copy is a real duplicate.
+ *
+ * The copy may share partitions with the original. Their rows stay where they are, and only get entries in the copy's
+ * global indexes. For such a row, the map of handles holds the indexed values, from which the entries can be deleted.
  */
 
 import {
+  defined,
   type Key,
   type KeyRange,
   type KvPair,
@@ -22,17 +26,26 @@ import {
 import {
   type Datum,
   type Handle,
+  handleOfRecordKey,
+  isGlobalIndex,
   recordKey,
   recordRange,
   SqlError,
   sqlErrors,
+  storedIds,
   type TableInfo,
   type TimeZone,
+  tableIdOfKey,
 } from '../../../engine/index.ts';
 import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { IdAllocator } from '../../schema/catalog/id-allocator.ts';
 import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
+import { GlobalEntries } from '../../schema/table/global-entries.ts';
+import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { changeLogHandle, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
+import { keptRowHandle } from './backfill.ts';
 
 const PAGE_ROWS = 512;
 const PAGE_BYTES = 8 << 20;
@@ -44,9 +57,12 @@ const DUPLICATE = sqlErrors.dupEntry('', '').errno;
 
 export interface CopyOptions {
   readonly storage: Storage;
+  readonly ids: IdAllocator;
   /** The source table as writers see it, with `notesId` set. */
   readonly from: TableInfo;
   readonly to: TableInfo;
+  /** The partitions whose rows are left out. */
+  readonly dropped: readonly TableId[];
   /** The id of the map from old to new row handles. Undefined if the handles do not change. */
   readonly handlesId: TableId | undefined;
   /** The hidden row id after which new ones are assigned. */
@@ -64,6 +80,10 @@ export class TableCopier {
   readonly #options: CopyOptions;
   readonly #source: TableCodec;
   readonly #target: TableWriter;
+  readonly #globalEntries: GlobalEntries;
+  /** The key ranges of the source that are read, and those in which the copy has its rows. */
+  readonly #readIds: ReadonlySet<TableId>;
+  readonly #targetIds: ReadonlySet<TableId>;
   readonly #changeLogId: TableId;
   /** The commits in flight. */
   readonly #pendingCommits = new Map<Transaction, Promise<void>>();
@@ -85,11 +105,14 @@ export class TableCopier {
     this.#options = options;
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
+    this.#globalEntries = new GlobalEntries(to);
+    this.#targetIds = new Set(storedIds(to));
+    const skipped = new Set([...options.dropped, ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetIds)]);
+    this.#readIds = new Set(storedIds(from).filter((id) => !skipped.has(id)));
     this.#changeLogId = from.notesId;
     this.#lastRowId = options.firstRowId;
     this.#isResumed = position !== undefined;
-    this.#position =
-      typeof position === 'string' ? keyFromBytes(Buffer.from(position, 'hex')) : recordRange(from.id).start;
+    this.#position = keyFromBytes(Buffer.from(position ?? '', 'hex'));
   }
 
   get rows(): number {
@@ -105,32 +128,33 @@ export class TableCopier {
    * not fit, including 1062 for a duplicate.
    */
   async copy(reached: (position: string, rows: number) => Promise<void>): Promise<void> {
-    const { end } = recordRange(this.#options.from.id);
+    let pages = 0;
     try {
-      for (let pages = 1; this.#position !== undefined; pages++) {
-        await this.#copyPage({ start: this.#position, end });
-        await this.#options.yieldPoint();
-        if (pages % PAGES_PER_CHECKPOINT !== 0 || this.#position === undefined) continue;
-        await this.#awaitCommits();
-        await reached(keyToBytes(this.#position).toString('hex'), this.#rows);
+      for (const { start, end } of recordRangesFrom([...this.#readIds], this.#position)) {
+        this.#position = start;
+        while (await this.#copyPage({ start: this.#position, end })) {
+          await this.#options.yieldPoint();
+          if (++pages % PAGES_PER_CHECKPOINT !== 0) continue;
+          await this.#awaitCommits();
+          await reached(keyToBytes(this.#position).toString('hex'), this.#rows);
+        }
       }
+      this.#position = undefined;
     } finally {
       await Promise.all(this.#pendingCommits.values());
     }
     await this.#awaitCommits();
   }
 
-  async #copyPage(range: KeyRange): Promise<void> {
+  /** Returns false if the range has no rows. */
+  async #copyPage(range: KeyRange): Promise<boolean> {
     // Collected before the timestamp is taken, because a commit in between would not be visible at it.
     const behind = [...this.#pendingCommits.keys()];
     const ts = await this.#options.storage.currentTs();
     const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE_ROWS });
     const page = limitPageBytes(await firstPage(scanner, PAGE_ROWS));
     const last = page.at(-1);
-    if (last === undefined) {
-      this.#position = undefined;
-      return;
-    }
+    if (last === undefined) return false;
     const isCopied = !this.#isResumed && (await this.#append(ts, behind, page));
     this.#position = nextKey(last.key);
     if (!isCopied) {
@@ -138,6 +162,7 @@ export class TableCopier {
       await this.catchUp(page.map(({ key }) => this.#source.handleOf(key)));
     }
     this.#rows += page.length;
+    return true;
   }
 
   /**
@@ -151,8 +176,7 @@ export class TableCopier {
       behind,
     });
     try {
-      let number = this.#rows;
-      for (const { key, value } of page) await this.#put(transaction, this.#source.handleOf(key), value, ++number);
+      await this.#putAll(transaction, page, this.#rows + 1);
     } catch (error) {
       await transaction.rollback();
       if (error instanceof SqlError && error.errno === DUPLICATE) return false;
@@ -170,13 +194,37 @@ export class TableCopier {
     return true;
   }
 
-  /** `number` is the row number on the first copy, when warnings are raised, and undefined on later ones. */
+  /** `firstNumber` is the row number of the first record on the first copy, and undefined on later ones. */
+  async #putAll(transaction: Transaction, records: readonly KvPair[], firstNumber?: number): Promise<void> {
+    const shared: StoredRow[] = [];
+    for (const [at, { key, value }] of records.entries()) {
+      const handle = this.#source.handleOf(key);
+      if (this.#isShared(handle)) shared.push(this.#globalEntries.decode(handle, value));
+      else await this.#put(transaction, handle, value, firstNumber === undefined ? undefined : firstNumber + at);
+    }
+    if (shared.length === 0) return;
+    await this.#globalEntries.add(transaction, shared);
+    const handlesId = defined(this.#options.handlesId, 'a copy of a partitioned table has a map of handles');
+    for (const row of shared) transaction.put(recordKey(handlesId, row.handle), this.#globalEntries.encode(row));
+  }
+
+  #isShared(handle: Handle): boolean {
+    return this.#targetIds.has(this.#rangeIdOf(handle));
+  }
+
+  #rangeIdOf(handle: Handle): TableId {
+    const { id, partitioning } = this.#options.from;
+    return partitioning === undefined ? id : (tableIdOfKey(this.#source.recordKey(handle)) as TableId);
+  }
+
   async #put(transaction: Transaction, handle: Handle, value: Uint8Array, number: number | undefined): Promise<void> {
-    const { map, zone, handlesId } = this.#options;
+    const { ids, from, map, zone, handlesId } = this.#options;
     const values = map(this.#source.rowDecoder().decode(handle, value, zone), number);
     const keepsRowId = this.#source.hasRowId && this.#target.codec.hasRowId;
     if (!keepsRowId && this.#target.codec.hasRowId) this.#lastRowId++;
-    const copied = keepsRowId ? handle : this.#target.codec.handle(values, this.#lastRowId, zone);
+    const copied = keepsRowId
+      ? await keptRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
+      : this.#target.codec.handle(values, this.#lastRowId, zone);
     await this.#target.copy(transaction, { handle: copied, values }, zone);
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
   }
@@ -221,7 +269,7 @@ export class TableCopier {
       for (const { key } of page) {
         const handle = changeLogHandle(this.#changeLogId, key);
         const isBelow = this.#position === undefined || this.#source.recordKey(handle) < this.#position;
-        const isCopied = isBelow || this.#isResumed;
+        const isCopied = (isBelow || this.#isResumed) && this.#readIds.has(this.#rangeIdOf(handle));
         if (isCopied && handle !== last) handles.push(handle);
         last = handle;
       }
@@ -234,11 +282,16 @@ export class TableCopier {
     const { handlesId, zone } = this.#options;
     const { codec } = this.#target;
     await this.#transact(async (transaction) => {
-      let copied: readonly Handle[] = handles;
+      const copied = handlesId === undefined ? [...handles] : [];
       if (handlesId !== undefined) {
         const found = await transaction.batchGet(handles.map((handle) => recordKey(handlesId, handle)));
-        copied = [...found.values()].map((value) => Buffer.from(value).toString('latin1'));
-        for (const key of found.keys()) transaction.delete(key);
+        for (const [key, value] of found) {
+          const handle = handleOfRecordKey(key);
+          if (this.#isShared(handle))
+            this.#globalEntries.remove(transaction, this.#globalEntries.decode(handle, value));
+          else copied.push(Buffer.from(value).toString('latin1'));
+          transaction.delete(key);
+        }
       }
       const rows = await transaction.batchGet(copied.map((handle) => codec.recordKey(handle)));
       for (const [key, value] of rows) {
@@ -252,10 +305,12 @@ export class TableCopier {
   async #recopyRows(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
     const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
     await this.#transact(async (transaction) => {
-      for (const handle of handles) {
-        const value = rows.get(this.#source.recordKey(handle));
-        if (value !== undefined) await this.#put(transaction, handle, value, undefined);
-      }
+      const records = handles.flatMap((handle) => {
+        const key = this.#source.recordKey(handle);
+        const value = rows.get(key);
+        return value === undefined ? [] : [{ key, value }];
+      });
+      await this.#putAll(transaction, records);
       for (const key of keys) transaction.delete(key);
     });
   }

@@ -10,6 +10,7 @@ import {
   type ColumnInfo,
   type ForeignKeyInfo,
   type IndexInfo,
+  isClusteredKey,
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -172,8 +173,8 @@ export function columnIndexes({ column, primaryKey, unique, references }: BuiltC
   const name = { name: column.name, quoted: false };
   const parts = [{ kind: 'column', name, length: undefined, descending: false } as const];
   const requests: IndexRequest[] = [];
-  if (primaryKey) requests.push({ type: 'primary', name: undefined, parts, options: undefined });
-  if (unique) requests.push({ type: 'unique', name: undefined, parts, options: undefined });
+  if (primaryKey) requests.push({ type: 'primary', name: undefined, parts, options: primaryKey });
+  if (unique) requests.push({ type: 'unique', name: undefined, parts, options: unique });
   return [...requests, ...references.map(impliedIndex)];
 }
 
@@ -216,7 +217,7 @@ export function handleKind(
   columns: readonly ColumnInfo[],
   indexes: readonly IndexInfo[],
 ): Pick<TableInfo, 'pkIsHandle' | 'isCommonHandle'> {
-  const primary = indexes.find((index) => index.primary);
+  const primary = indexes.find(isClusteredKey);
   if (primary === undefined) return { pkIsHandle: false, isCommonHandle: false };
   const [only] = primary.columns;
   const type = only === undefined ? undefined : columns[only.columnOffset]?.type;

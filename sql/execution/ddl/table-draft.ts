@@ -43,6 +43,8 @@ export class TableDraft {
   nextIndexId: number;
   /** The actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
   readonly skipped = new Set<object>();
+  /** The ids of the indexes that the statement explicitly adds or drops. */
+  readonly namedIndexes = new Set<number>();
   /** The ids of the columns that a new primary key has made NOT NULL. */
   readonly madeNotNull = new Set<number>();
 
@@ -164,6 +166,7 @@ export class TableDraft {
   }
 
   addIndex(info: IndexInfo): void {
+    if (info.implied !== true) this.namedIndexes.add(info.id);
     this.indexes.push({ info, parts: partsById(info, this.numbered()) });
     this.nextIndexId = Math.max(this.nextIndexId, info.id + 1);
   }

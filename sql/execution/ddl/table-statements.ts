@@ -34,8 +34,9 @@ import {
   warnOf,
 } from './ddl-context.ts';
 import { warnOfDuplicateIndexes } from './index-definition.ts';
-import { buildPartitioning, knownPartitioning } from './partition-definition.ts';
-import { checkMayHavePartitions } from './partition-rules.ts';
+import { withIndexScopes } from './partitions/index-scope.ts';
+import { buildPartitioning, knownPartitioning } from './partitions/partition-definition.ts';
+import { checkMayHavePartitions } from './partitions/partition-rules.ts';
 import { newOptionsWithPolicy } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
 import { recycleTable } from './recovery/recycle.ts';
@@ -77,7 +78,8 @@ function newTable(
   if (isNameTaken(context, schema, node)) return undefined;
   const collation = findCollation(info.collation) ?? defaultCollation;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
-  const sharded = withSharding(context, complete(buildTable(context, node, place)), node.options);
+  const scoped = withIndexScopes(context, complete(buildTable(context, node, place)), node.partitioning);
+  const sharded = withSharding(context, scoped, node.options);
   const defined = withTtlOptions(context, sharded, node.options);
   const options = newOptionsWithPolicy(context, defined.options, node.options, info, isTemporaryTable(defined));
   let built: TableInfo = { ...defined, options };

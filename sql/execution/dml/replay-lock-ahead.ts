@@ -7,7 +7,7 @@
 import type { Key } from '../../../base/index.ts';
 import { type Datum, handleLayoutOf } from '../../../engine/index.ts';
 import { MIN_ROWS_AHEAD } from '../../schema/table/lock-ahead.ts';
-import { handleForUniqueKeys } from '../../schema/table/replayed-rows.ts';
+import { uniqueKeyOf } from '../../schema/table/replayed-rows.ts';
 import type { RowChanger } from '../../schema/table/row-changer.ts';
 import type { RowImage } from '../../schema/table/stored-row.ts';
 import type { WriteSession } from '../../schema/table/write-session.ts';
@@ -59,7 +59,7 @@ export class ReplayedKeys {
         : [];
     for (const index of codec.indexes) {
       if (index.index.unique && index.index.columns.every(({ columnOffset }) => has(columnOffset))) {
-        keys.push(index.encodeKey(values, handleForUniqueKeys(codec, values, zone), zone));
+        keys.push(uniqueKeyOf(table, index, values, zone));
       }
     }
     return keys;

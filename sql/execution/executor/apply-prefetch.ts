@@ -5,7 +5,7 @@
  */
 
 import type { Key, KeyRange } from '../../../base/index.ts';
-import type { ApplyOptions, Batch, EvaluationContext } from '../../../engine/index.ts';
+import { type ApplyOptions, type Batch, type EvaluationContext, isClusteredKey } from '../../../engine/index.ts';
 import { BatchTooLargeError, MAX_BATCH_BYTES, type Prefetcher } from '../../../tikv-lite/index.ts';
 import { hasWholeKeys } from '../../planning/optimizer/access-path.ts';
 import {
@@ -124,7 +124,7 @@ function compilePointPrefetch(
 ): (context: ExecutionContext) => ApplyOptions['prefetch'] {
   const keyOf = compileKey(get);
   const codec = tableCodec(get.table);
-  const index = get.index === undefined || get.index.primary ? undefined : codec.indexCodec(get.index);
+  const index = get.index === undefined || isClusteredKey(get.index) ? undefined : codec.indexCodec(get.index);
   return (context) => {
     const { locks } = context;
     const { prefetcher } = locks?.first.reader ?? context.reader;

@@ -10,6 +10,8 @@ import {
   encodeIntHandle,
   type FieldType,
   type IndexInfo,
+  isClusteredKey,
+  isGlobalIndex,
   keyUnder,
   storedIds,
   type TableInfo,
@@ -27,8 +29,8 @@ export type KeyFunction = (context: EvaluationContext) => Key | undefined;
 const NO_ROW: readonly Datum[] = [];
 
 export function compileKey({ table, index, key, partitions }: PhysicalPointGet): KeyFunction {
-  if (partitions === undefined) return compileTableKey(table, index, key, () => undefined);
-  // A unique key contains all partitioning columns.
+  if (partitions === undefined || isGlobalIndex(index)) return compileTableKey(table, index, key, () => undefined);
+  // A local unique key contains all partitioning columns.
   const place = partitionFunction(table);
   const { offsets } = place;
   const parts = keyParts(table, index);
@@ -69,7 +71,7 @@ function compileTableKey(
     const bound = keyBound(datum, from, column);
     return bound.kind === 'value' && bound.exact ? bound.floor : null;
   };
-  const isIntHandle = table.pkIsHandle && (index === undefined || index.primary);
+  const isIntHandle = table.pkIsHandle && (index === undefined || isClusteredKey(index));
   if (isIntHandle) {
     const prefix = codec.recordPrefix;
     return (context) => {
@@ -88,7 +90,7 @@ function compileTableKey(
     }
     return row;
   };
-  if (index === undefined || index.primary) {
+  if (index === undefined || isClusteredKey(index)) {
     return (context) => {
       const row = collect(context);
       return row === undefined

@@ -13,6 +13,7 @@ import {
   fieldTypes,
   handleInIndexKey,
   type IndexInfo,
+  isGlobalIndex,
   keyUnder,
   storedIds,
   type TableInfo,
@@ -57,10 +58,10 @@ export type RangeFunction = (context: EvaluationContext) => readonly KeyRange[];
 /** Encodes one value of a key part. */
 type PartEncoder = (position: number, value: Datum, zone: TimeZone) => string;
 
-/** Compiles a scan's ranges. For a partitioned table, they are repeated for each partition that is read. */
+/** Compiles a scan's ranges. Except in a global index, they are repeated for each partition that is read. */
 export function compileRanges({ table, index, ranges, partitions }: PhysicalScan): RangeFunction {
   const own = compileTableRanges(table, index, ranges);
-  if (partitions === undefined) return own;
+  if (partitions === undefined || isGlobalIndex(index)) return own;
   const chosen = compilePartitions(table, partitions);
   const prefixes = storedIds(table).map(tablePrefix);
   return (context) => {

@@ -5,7 +5,14 @@
  */
 
 import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, Datum, Expression, FieldType, RowDecoder } from '../../../engine/index.ts';
+import {
+  type Batch,
+  type Datum,
+  type Expression,
+  type FieldType,
+  isClusteredKey,
+  type RowDecoder,
+} from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumns } from '../../planning/binder/result-columns.ts';
 import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
@@ -28,7 +35,7 @@ function pointShape({ plan, initial }: PreparedQuery): PointShape | undefined {
   if (initial.length > 0 || get.kind !== 'point-get' || get.lock !== undefined || get.conditions.length > 0) {
     return undefined;
   }
-  if (get.index !== undefined && !get.index.primary) return undefined;
+  if (get.index !== undefined && !isClusteredKey(get.index)) return undefined;
   const offsetOf = (value: Expression): number => (value.kind === 'column' ? (get.offsets[value.index] ?? -1) : -1);
   const offsets = plan.kind === 'project' ? plan.expressions.map(offsetOf) : get.offsets;
   return offsets.includes(-1) ? undefined : { get, offsets };

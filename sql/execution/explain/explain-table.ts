@@ -9,6 +9,7 @@ import {
   fieldTypes,
   INTEGER_BYTES,
   type IndexInfo,
+  isClusteredKey,
   partitionLeaves,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -214,7 +215,7 @@ function partitionsRead({ table, partitions }: Access, evaluation: EvaluationCon
 function usedKey(plan: Access): IndexInfo | undefined {
   if (plan.kind === 'scan' && plan.candidates !== undefined) return plan.candidates.index;
   const isByRecord = plan.kind === 'point-get' || plan.skipping !== undefined || isRestricted(plan.ranges);
-  return plan.index ?? (isByRecord ? plan.table.indexes.find(({ primary }) => primary) : undefined);
+  return plan.index ?? (isByRecord ? plan.table.indexes.find(isClusteredKey) : undefined);
 }
 
 function indexUse(plan: Access): readonly string[] {

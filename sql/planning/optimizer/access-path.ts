@@ -11,10 +11,13 @@ import {
   fieldTypes,
   type IndexColumn,
   type IndexInfo,
+  isGlobalIndex,
   lacksSpatialEntries,
   needsRestoredData,
+  partitionLeaves,
   type TableInfo,
 } from '../../../engine/index.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { listedParts } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
@@ -173,6 +176,8 @@ function entryOrder(
   const parts = keyParts(table, index);
   const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
   if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
+  // In a global index, the partition id precedes a hidden row id.
+  if (isGlobalIndex(index) && !hasOwnHandle(table)) return { parts, isUnique: false };
   const known = new Set(parts.map(({ offset }) => offset));
   const handle = hasOwnHandle(table) ? keyParts(table, undefined) : [ROW_ID];
   if (hasUnsignedHandle(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
@@ -239,6 +244,7 @@ export function allowedIndexes(source: DataSource): readonly IndexInfo[] {
     const name = index.name.toLowerCase();
     if (index.state !== 'public' || index.kind === 'fulltext' || lacksSpatialEntries(index)) return false;
     if (index.primary && hasOwnHandle(source.table)) return false;
+    if (isGlobalIndex(index) && source.partitions !== undefined) return false;
     if (index.invisible && wanted === undefined) return false;
     if (ignore.includes(name)) return false;
     return wanted === undefined || wanted.includes(name);
@@ -302,8 +308,17 @@ export function pathOver(source: DataSource, index: IndexInfo | undefined, conju
   const rows = full || listedKeys !== undefined ? Math.min(seeks, found) : found;
   // A locking read fetches the rows anyway, so a covering index saves nothing.
   const saved = covering && source.lock === undefined ? 0.1 : 0;
-  const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100)) + rows * perRow - saved;
+  const partitions = partitionsSought(source.table, index, conjuncts);
+  const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100) * partitions) + rows * perRow - saved;
   return { index, ranges, isPoint, listedKeys, covering, residual, estimatedRows: rows, cost };
+}
+
+/** Estimates in how many partitions each range is sought. That only matters where a global index competes. */
+function partitionsSought(table: TableInfo, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): number {
+  if (isGlobalIndex(index) || !table.indexes.some(isGlobalIndex)) return 1;
+  const { offsets, partitioning } = partitionFunction(table);
+  const isPruned = conjuncts.some(({ condition }) => 'part' in condition && offsets.includes(condition.part));
+  return isPruned ? 1 : partitionLeaves(partitioning).length;
 }
 
 /** Returns the conditions that must still be evaluated on the rows of the ranges. */

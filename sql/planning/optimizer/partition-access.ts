@@ -1,6 +1,6 @@
 /** Plan-time partition selection, from a PARTITION clause and from the conditions on the partition columns. */
 
-import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type Expression, isGlobalIndex, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Identifier } from '../../../parser/index.ts';
 import { type PartitionSelector, partitionFunction } from '../../schema/partition/partition-function.ts';
 import { type ExpressionMap, rewrite, touches, uidsOf } from '../plan/expressions.ts';
@@ -81,6 +81,7 @@ export function partitionOrder(
 ): 'sequence' | 'merge' | undefined {
   const [first] = order;
   if (source.table.partitioning === undefined || path.isPoint || first === undefined) return undefined;
+  if (isGlobalIndex(path.index)) return undefined;
   const { partitions, subpartitions } = partitionFunction(source.table);
   const { rule, offsets, expression } = partitions;
   const isByColumn = rule.method === 'range' && offsets.length === 1 && (expression?.kind ?? 'column') === 'column';

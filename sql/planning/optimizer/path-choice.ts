@@ -4,8 +4,7 @@
  * statement that locks what it scans, and an index that both narrows the rows and orders them for a LIMIT.
  */
 
-import type { Expression } from '../../../engine/index.ts';
-import { isOrderedIndex } from '../../../engine/index.ts';
+import { type Expression, isGlobalIndex, isOrderedIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { memoized } from '../plan/memoize.ts';
@@ -153,7 +152,8 @@ export function groupedPath(source: DataSource, groupBy: readonly Expression[]):
 
 function providesGrouping(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
   const { index, ranges, isPoint } = path;
-  if (isPoint || findsRecords(path) || usesColumnar(source) || source.table.partitioning !== undefined) return false;
+  if (isPoint || findsRecords(path) || usesColumnar(source)) return false;
+  if (source.table.partitioning !== undefined && !isGlobalIndex(index)) return false;
   const parts = keyParts(source.table, index);
   const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   for (const offset of fixed) if (offset !== undefined) groups.delete(offset);

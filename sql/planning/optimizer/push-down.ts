@@ -8,7 +8,7 @@
  * a store cannot evaluate is computed on the gateway once per execution and sent as a parameter.
  */
 
-import type { Expression } from '../../../engine/index.ts';
+import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import {
   type CoprocessorAbilities,
   type DagExecutor,
@@ -150,6 +150,8 @@ class PushDown {
     const isLookup = plan.index !== undefined && !plan.covering;
     if (isLookup && (plan.table.isCommonHandle || plan.table.partitioning !== undefined)) return plan;
     const { table, index, offsets, reverse, columns, estimatedRows } = plan;
+    // Older versions of TiKV cannot find a hidden row id that follows a partition id in a key.
+    if (isGlobalIndex(index) && offsets.includes(-1)) return plan;
     const types = columns.map((column) => column.type);
     const dag: DagRequest = { scan: { table, index, offsets, types, reverse }, executors: [] };
     const scan: PhysicalScan = { ...plan, conditions: [] };

@@ -56,7 +56,7 @@ export const definitionRanges = inKeyOrder([
 
 /** Returns the ranges of a table's rows and of the entries of its indexes, in key order. */
 export function dataRanges(table: TableInfo): readonly KeyRange[] {
-  return inKeyOrder([...recordRanges(table), ...table.indexes.flatMap(({ id }) => indexRanges(table, id))]);
+  return inKeyOrder([...recordRanges(table), ...table.indexes.flatMap((index) => indexRanges(table, index))]);
 }
 
 function counterKeys({ databaseId, id }: TableInfo): readonly Key[] {

@@ -172,7 +172,7 @@ export class SchemaEdit {
   }
 
   discardIndex(table: TableInfo, index: IndexInfo): void {
-    for (const range of indexRanges(table, index.id)) this.discard(range);
+    for (const range of indexRanges(table, index)) this.discard(range);
   }
 
   /** The previous definitions of the changed objects. Empty if the change only allocated ids or discarded ranges. */

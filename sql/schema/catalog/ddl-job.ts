@@ -19,6 +19,8 @@ export interface JobWork {
   /** The ids of the shadow table and of the change log, which lists the rows modified during the copy. */
   readonly copyId?: TableId | undefined;
   readonly notesId?: TableId | undefined;
+  /** The ids of the copy's other new key ranges, which are those of partitions. */
+  readonly partitionIds?: readonly TableId[] | undefined;
   /** The id of the map from old to new row handles, if the handles change. */
   readonly handlesId?: TableId | undefined;
 }

@@ -76,6 +76,7 @@ interface IndexJson {
   readonly is_primary: boolean;
   readonly is_invisible: boolean;
   readonly vector_metric?: IndexInfo['metric'];
+  readonly is_global?: boolean;
 }
 
 interface TableJson {
@@ -376,6 +377,7 @@ function encodeIndex(table: TableInfo, index: IndexInfo): IndexJson {
     is_primary: index.primary,
     is_invisible: index.invisible,
     vector_metric: index.metric,
+    ...(index.global === true && { is_global: true }),
   };
 }
 
@@ -392,6 +394,7 @@ function decodeIndex(json: IndexJson): IndexInfo {
     primary: json.is_primary,
     invisible: json.is_invisible,
     ...(json.vector_metric && { metric: json.vector_metric }),
+    ...(json.is_global === true && { global: true }),
     kind: indexKinds[json.index_type - 1] ?? 'btree',
     comment: json.comment,
     state: stateOf(json.state),

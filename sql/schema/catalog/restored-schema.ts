@@ -12,12 +12,13 @@ import {
   nextKey,
   prefixRange,
 } from '../../../base/index.ts';
-import { storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
+import { isGlobalIndex, sqlErrors, storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { rangeContains } from '../../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
+import { allTables } from './catalog-snapshot.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
@@ -95,6 +96,7 @@ export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promi
   return catalog.change(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
     await putAll(schema, pairs, await catalog.features.isActive('spatial-entries'));
+    await checkGlobalIndexesSupported(catalog, allTables(schema.databases()));
     return true;
   });
 }
@@ -143,6 +145,12 @@ function changeEvents(
     }
     return changed;
   });
+}
+
+/** Throws 1235 if some server would take a global index of the tables for a local one. */
+export async function checkGlobalIndexesSupported({ features }: Catalog, tables: readonly TableInfo[]): Promise<void> {
+  if (tables.some(({ indexes }) => indexes.some(isGlobalIndex)) && !(await features.isActive('global-indexes')))
+    throw sqlErrors.notSupportedYet('RESTORE of a global index before all servers are upgraded');
 }
 
 /** An older gateway would let the entries go stale, so the indexes are backfilled again after its upgrade. */

@@ -6,7 +6,7 @@
  */
 
 import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../../base/index.ts';
-import { indexRange, type TableInfo, tableRange } from '../../../engine/index.ts';
+import { type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { SchemaEdit } from './catalog.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
@@ -134,5 +134,5 @@ function dropUnfinishedIndexes(schema: SchemaEdit, tableId: number): void {
   const database = table && schema.snapshot.databaseOf(table);
   if (table?.id !== tableId || database === undefined || !hasUnfinishedIndex(table)) return;
   schema.putTable(database.info, { ...table, indexes: table.indexes.filter(({ state }) => state === 'public') });
-  for (const { id, state } of table.indexes) if (state !== 'public') schema.discard(indexRange(table.id, id));
+  for (const index of table.indexes) if (index.state !== 'public') schema.discardIndex(table, index);
 }

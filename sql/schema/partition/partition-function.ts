@@ -13,6 +13,7 @@ import {
   encodeKeyDatum,
   type FieldType,
   fieldTypes,
+  type IndexInfo,
   type PartitioningInfo,
   type PartitionPart,
   type PartitionRule,
@@ -152,6 +153,14 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
 export function rangeOf(bounds: readonly string[], key: string): number {
   const at = partitionPoint(0, bounds.length, (index) => bounds[index]! <= key);
   return at === bounds.length ? -1 : at;
+}
+
+/** Returns whether rows with equal keys in a unique index could be in different partitions. MySQL has no such keys. */
+export function isUniqueAcrossPartitions(table: TableInfo, { unique, columns }: IndexInfo): boolean {
+  if (!unique || table.partitioning === undefined) return false;
+  return !partitionFunction(table).offsets.every((offset) =>
+    columns.some((part) => part.columnOffset === offset && part.prefixLength < 0),
+  );
 }
 
 function ruleColumns(table: TableInfo, { columns }: PartitionRule): readonly number[] {

@@ -2,7 +2,7 @@
 
 import type { KeyRange, TableId } from '../../../base/index.ts';
 import { keyToBytes } from '../../../base/index.ts';
-import { identityOf, partitionLeaves, type TableInfo, tableRange } from '../../../engine/index.ts';
+import { identityOf, isGlobalIndex, partitionLeaves, type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { HexRange, RuleGroupJson, RuleJson } from '../../../pd/index.ts';
 import { regionRangeOf } from '../../../tikv-lite/index.ts';
 import type { Policies } from '../catalog/policy-store.ts';
@@ -45,6 +45,7 @@ function placedRanges(table: TableInfo): readonly PlacedRange[] {
           const part = partitioning.partitions[partition];
           return { id, policy: (part && policyOf(part)) ?? own };
         });
+  if (table.indexes.some(isGlobalIndex)) leaves.push({ id: table.id, policy: own });
   const ranges: PlacedRange[] = [];
   for (const { id, policy } of [...leaves].sort((a, b) => a.id - b.id)) {
     const former = ranges.at(-1);

@@ -6,7 +6,7 @@
  */
 
 import { type Env, PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts';
-import { identityOf, sqlErrors, storedIds, type TableInfo } from '../../../engine/index.ts';
+import { identityOf, rangeIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
@@ -51,8 +51,8 @@ export class PlacementSync implements PlacementHook {
     const { tables } = schema.touched;
     const before = [...tables.values()].flatMap((touched) => touched.before ?? []);
     const after = allTables(schema.databases()).filter(({ id }) => tables.has(id));
-    const kept = new Set(after.flatMap(storedIds));
-    const dropped = before.flatMap(storedIds).filter((id) => !kept.has(id));
+    const kept = new Set(after.flatMap(rangeIds));
+    const dropped = before.flatMap(rangeIds).filter((id) => !kept.has(id));
     const updateRules = await this.#followRules(schema, before, after);
     return async () => {
       this.#reportDropped(dropped);

@@ -144,7 +144,7 @@ async function eachEntry(
   codec: IndexCodec,
   visit: (key: Key, handle: Handle, value: Uint8Array) => void,
 ): Promise<void> {
-  for (const range of indexRanges(table, codec.index.id)) {
+  for (const range of indexRanges(table, codec.index)) {
     await eachPair(host, range, (key, value) => visit(key, codec.decodeHandle(key, value), value));
   }
 }

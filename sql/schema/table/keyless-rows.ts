@@ -12,6 +12,7 @@ import {
   type Datum,
   type Handle,
   type IndexCodec,
+  isGlobalIndex,
   isOrderedIndex,
   Json,
   keyUnder,
@@ -141,6 +142,8 @@ export class KeylessRowFinder {
   #prefixesOf(image: RowImage, index: IndexCodec | undefined): Key[] {
     const { table } = this.#writer;
     const { zone } = this.#session;
+    const prefix = index?.encodePrefix(this.#leadingValues(index, image), zone);
+    if (prefix !== undefined && isGlobalIndex(index?.index)) return [prefix];
     const leaf = this.#hasPruned
       ? partitionFunction(table).leafOf(
           image.map((value) => value ?? null),
@@ -148,7 +151,6 @@ export class KeylessRowFinder {
         )
       : undefined;
     const ids = storedIds(table).filter((_, i) => leaf === undefined || i === leaf);
-    const prefix = index?.encodePrefix(this.#leadingValues(index, image), zone);
     return ids.map((id) => (prefix === undefined ? recordPrefix(id) : keyUnder(tablePrefix(id), prefix)));
   }
 

@@ -4,6 +4,7 @@ import type { Key } from '../../../base/index.ts';
 import {
   encodeIntHandle,
   type Handle,
+  isClusteredKey,
   recordKey,
   recordPrefix,
   sqlErrors,
@@ -66,7 +67,7 @@ function boundaries(table: TableInfo, bits: number, zone: TimeZone): readonly Ha
   if (layout === undefined) return [];
   const step = 1n << BigInt(layout.shardBits + layout.counterBits - bits);
   const starts = Array.from({ length: 2 ** bits }, (_, at) => BigInt(at) * step);
-  const primary = table.indexes.find((index) => index.primary);
+  const primary = table.indexes.find(isClusteredKey);
   // The part with the smallest handles begins with the table. Unsigned handles from 2^63 on sort before the others.
   if (primary === undefined || table.pkIsHandle) return starts.map(encodeIntHandle).sort().slice(1);
   const codec = tableCodec({ ...table, partitioning: undefined }).indexCodec(primary);

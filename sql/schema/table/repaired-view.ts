@@ -11,7 +11,7 @@
  */
 
 import { chain, type Key, type KeyRange, type KvPair, type TableId, type ValueOrPromise } from '../../../base/index.ts';
-import { isIndexKey, recordRange, tableIdOfKey } from '../../../engine/index.ts';
+import { isGlobalIndex, isIndexKey, recordRange, tableIdOfKey } from '../../../engine/index.ts';
 import {
   type Checkpoint,
   type DagSelect,
@@ -30,9 +30,11 @@ import type { IndexedTable } from '../../statement/statement-context.ts';
 const MAX_LISTED_ROWS = 4096;
 const ROWS_PER_READ = 512;
 
-/** A table or one partition. */
+/** A table or one partition. The partitions of a table with a global index share one. */
 interface WrittenTable {
   readonly table: IndexedTable;
+  /** The key ranges that have written rows. */
+  readonly ids: TableId[];
   /** The record keys that have not been compared yet. */
   unchecked: Set<Key> | 'all';
   /** The comparison that is under way. */
@@ -70,8 +72,10 @@ export class RepairedView implements Reader {
     const id = tableIdOfKey(recordKey) as TableId;
     let written = this.#tables.get(id);
     if (written === undefined) {
-      written = { table, unchecked: new Set(), checking: undefined };
-      this.#tables.set(id, written);
+      const owner = table.table.indexes.some(isGlobalIndex) ? table.table.id : id;
+      written = this.#tables.get(owner) ?? { table, ids: [], unchecked: new Set(), checking: undefined };
+      written.ids.push(id);
+      this.#tables.set(id, written).set(owner, written);
     }
     if (written.unchecked !== 'all' && written.unchecked.add(recordKey).size > MAX_LISTED_ROWS)
       written.unchecked = 'all';
@@ -158,7 +162,7 @@ export class RepairedView implements Reader {
     if (unchecked !== 'all' && unchecked.size === 0) return undefined;
     written.unchecked = new Set();
     this.#checkedAt = this.#parts.transaction().checkpoint();
-    const keys = unchecked === 'all' ? this.#writtenRecords(tableIdOfKey(key) as TableId) : unchecked;
+    const keys = unchecked === 'all' ? this.#writtenRecords(written) : unchecked;
     written.checking = this.#compareAll(written.table, keys)
       .catch((error: unknown) => {
         written.unchecked = 'all';
@@ -170,8 +174,8 @@ export class RepairedView implements Reader {
     return written.checking;
   }
 
-  *#writtenRecords(id: TableId): Generator<Key> {
-    for (const [key] of this.#parts.transaction().writes?.(recordRange(id)) ?? []) yield key;
+  *#writtenRecords({ ids }: WrittenTable): Generator<Key> {
+    for (const id of ids) for (const [key] of this.#parts.transaction().writes?.(recordRange(id)) ?? []) yield key;
   }
 
   async #compareAll(table: IndexedTable, keys: Iterable<Key>): Promise<void> {

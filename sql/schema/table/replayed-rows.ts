@@ -3,7 +3,7 @@
  * by comparing all columns.
  */
 
-import { chain, defined, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, defined, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -11,6 +11,7 @@ import {
   handleLayoutOf,
   type IndexCodec,
   type IndexInfo,
+  isGlobalIndex,
   storedIds,
   type TableInfo,
   type TimeZone,
@@ -19,7 +20,6 @@ import { partitionFunction } from '../partition/partition-function.ts';
 import { idInHandle } from '../partition/partition-keys.ts';
 import { KeylessRowFinder } from './keyless-rows.ts';
 import type { RowImage, StoredRow } from './stored-row.ts';
-import type { TableCodec } from './table-codec.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
@@ -57,11 +57,12 @@ export async function findRows(
   return KeylessRowFinder.open(session, writer, images);
 }
 
-/** The key of a unique index entry has no handle in it, but in a partitioned table the handle selects the partition. */
-export function handleForUniqueKeys(codec: TableCodec, values: readonly Datum[], zone: TimeZone): Handle {
-  const { table } = codec;
-  if (table.partitioning === undefined) return '';
-  return idInHandle(storedIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id);
+/** Returns the key of a row's entry in a unique index. Only the index's columns must be given, and none may be NULL. */
+export function uniqueKeyOf(table: TableInfo, index: IndexCodec, values: readonly Datum[], zone: TimeZone): Key {
+  if (table.partitioning === undefined || isGlobalIndex(index.index)) return index.encodeKey(values, '', zone);
+  // The key has no handle in it, but the handle selects the partition.
+  const partition = storedIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id;
+  return index.encodeKey(values, idInHandle(partition), zone);
 }
 
 function offsetsOf({ columns }: IndexInfo): readonly number[] {
@@ -79,7 +80,7 @@ function uniqueFinder(session: WriteSession, writer: TableWriter, index: IndexCo
   const find: RowFinder['find'] = (image) => {
     const { transaction, forUpdateTs, waitTimeoutMs, zone } = session;
     const row = image as readonly Datum[];
-    const key = index.encodeKey(row, handleForUniqueKeys(writer.codec, row, zone), zone);
+    const key = uniqueKeyOf(writer.table, index, row, zone);
     const buffered = transaction.buffered(key);
     const value =
       buffered === undefined

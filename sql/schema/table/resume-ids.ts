@@ -103,7 +103,7 @@ async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInf
   );
   if (index === undefined || zone === undefined) return undefined;
   const isClustered = index.primary && (table.pkIsHandle || table.isCommonHandle);
-  const ranges = isClustered ? recordRanges(table) : indexRanges(table, index.id);
+  const ranges = isClustered ? recordRanges(table) : indexRanges(table, index);
   let largest: Datum | undefined;
   for (const range of ranges) {
     const pair = await firstPair(reader, range, index.columns[0]?.descending !== true);

@@ -5,7 +5,14 @@
  */
 
 import { chain, isPromise, type Key, type Ts, type ValueOrPromise } from '../../../base/index.ts';
-import { type Datum, type ForeignKeyInfo, type Handle, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import {
+  type Datum,
+  type ForeignKeyInfo,
+  type Handle,
+  isGlobalIndex,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import type { StatementOrder } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -297,6 +304,8 @@ export class RowChanger {
     const isChanged = (offset: number): boolean => columns?.has(offset) !== false;
     if (this.hasTriggers || foreignKeys.children.some(({ referenced }) => referenced.some(isChanged))) return false;
     if (columns === undefined) return !this.writer.codec.hasUniqueIndex;
+    // A row that moves to another partition rewrites its entries in global indexes.
+    if (table.indexes.some(isGlobalIndex) && partitionFunction(table).offsets.some(isChanged)) return false;
     const uniqueParts = table.indexes.flatMap((index) => (index.unique || index.primary ? index.columns : []));
     return !foreignKeys.refersWith(columns) && !uniqueParts.some(({ columnOffset }) => columns.has(columnOffset));
   }

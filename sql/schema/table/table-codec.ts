@@ -12,6 +12,7 @@ import {
   hasEntryPerRow,
   IndexCodec,
   type IndexInfo,
+  isGlobalIndex,
   isStoredInHandle,
   RowDecoder,
   RowEncoder,
@@ -136,7 +137,8 @@ export class TableCodec {
 
 function newIndexCodec(table: TableInfo, index: IndexInfo): IndexCodec {
   if (index.spatialFormat !== undefined) return new SpatialIndexCodec(table, index);
-  return table.partitioning === undefined ? new IndexCodec(table, index) : new LocalIndexCodec(table, index);
+  const isLocal = table.partitioning !== undefined && !isGlobalIndex(index);
+  return isLocal ? new LocalIndexCodec(table, index) : new IndexCodec(table, index);
 }
 
 /**

@@ -1,7 +1,14 @@
 /** Scans all records of a table, partition by partition. */
 
-import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../../base/index.ts';
-import { type EvaluationContext, recordRange, recordRanges, type TableInfo } from '../../../engine/index.ts';
+import {
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type TableId,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import { type EvaluationContext, recordRange, recordRanges, storedIds, type TableInfo } from '../../../engine/index.ts';
 import { type Reader, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { firstPair, pagesOf } from '../catalog/range-scans.ts';
 
@@ -38,7 +45,7 @@ export function recordsInKeyOrder(
   reader: Reader,
   table: TableInfo,
 ): { readonly reader: Reader; readonly range: KeyRange } {
-  const ranges = recordRanges(table).toSorted((left, right) => (left.start < right.start ? -1 : 1));
+  const ranges = recordRangesFrom(storedIds(table));
   const first = ranges[0] as KeyRange;
   if (ranges.length === 1) return { reader, range: first };
   const scan: Reader['scan'] = ({ start, end }, options) => {
@@ -55,7 +62,16 @@ export function recordsInKeyOrder(
   return { reader: joined, range: { start: first.start, end: ranges.at(-1)?.end } };
 }
 
-class RangesScanner implements Scanner {
+/** Returns the record ranges of tables or partitions in key order, without the keys below `from`. */
+export function recordRangesFrom(ids: readonly TableId[], from = '' as Key): readonly KeyRange[] {
+  return ids
+    .toSorted((left, right) => left - right)
+    .map(recordRange)
+    .filter(({ end }) => end === undefined || end > from)
+    .map(({ start, end }) => ({ start: start < from ? from : start, end }));
+}
+
+export class RangesScanner implements Scanner {
   readonly #reader: Pick<Reader, 'scan'>;
   readonly #ranges: readonly KeyRange[];
   readonly #options: ScanOptions;

@@ -85,7 +85,7 @@ const UTC = findTimeZone('+00:00') as TimeZone;
 const KEY_CONFLICT_ERRORS: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
 
 /** Returns the value that the transaction sees, including writes of the pipelined transactions before it. */
-async function valueAt(transaction: Transaction, key: Key): Promise<Uint8Array | undefined> {
+export async function valueAt(transaction: Transaction, key: Key): Promise<Uint8Array | undefined> {
   const buffered = transaction.buffered(key);
   return buffered === undefined ? await transaction.get(key) : (buffered ?? undefined);
 }

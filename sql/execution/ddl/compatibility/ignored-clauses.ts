@@ -24,12 +24,22 @@ function ignoredClauses(statement: SchemaChange): readonly Ignored[] {
   if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];
   const all = [
     ...optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []),
+    ...(hasClusteredGlobalKey(statement)
+      ? [{ what: 'GLOBAL with CLUSTERED', instead: 'the primary key is local' }]
+      : []),
     ...(statement.kind === 'create-table' && statement.deletesRowsOnCommit
       ? [{ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' }]
       : []),
   ];
   // Each partition may repeat an option.
   return [...new Map(all.map((ignored) => [ignored.what, ignored])).values()];
+}
+
+function hasClusteredGlobalKey(statement: ddl.CreateTable | ddl.AlterTable): boolean {
+  return [
+    ...constraintsOf(statement).flatMap((constraint) => (constraint.kind === 'index' ? [constraint.options] : [])),
+    ...columnsOf(statement).flatMap(({ options }) => options.filter((option) => option.kind === 'primary-key')),
+  ].some((key) => key.clustered === true && key.global === true);
 }
 
 function ignoredOption(option: ddl.TableOption): Ignored | undefined {

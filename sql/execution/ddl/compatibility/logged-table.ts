@@ -18,6 +18,12 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
+import {
+  demotedKeyColumnActions,
+  exchangedKeyActions,
+  type IndexChanges,
+  rewriteIndexActions,
+} from './logged-global-indexes.ts';
 import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
 import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
@@ -200,12 +206,10 @@ function fitsOneTransaction(table: TableInfo): boolean {
   );
 }
 
-export interface AlteredTable {
+export interface AlteredTable extends IndexChanges {
   readonly place: QualifiedName;
   /** The table's name after the statement. */
   readonly target: QualifiedName;
-  readonly before: TableInfo;
-  readonly after: TableInfo;
   /** The positions of the actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
   readonly skipped: ReadonlySet<number>;
   /** What is known of the existing rows: they get new AUTO_INCREMENT values, there are none, or none has a zero date. */
@@ -251,14 +255,14 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     evaluateBounds(context, editor, logged);
     if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
     following.push(
-      ...editActions(editor, logged, { ...change, after }).map(
+      ...[...editActions(editor, logged, { ...change, after }), ...demotedKeyColumnActions(change)].map(
         (text) => `ALTER TABLE ${nameText(change.target)} ${text}`,
       ),
     );
   }
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
-  const text = createdVectorIndex(node, nameText(place), after) ?? (editor.isEdited ? editor.toString() : job.query);
+  const text = createdVectorIndex(node, nameText(place), after) ?? alterText(editor, job.query, change);
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const mayRefuseZeros =
@@ -270,6 +274,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     withMysqlDefaults(context, before, after) !== after;
   const skipsForeignKeys = copiesForeignKeyColumn(context, place.database, before, after);
   const isAsWritten =
+    following.length === 0 &&
     !editor.isEdited &&
     text === job.query &&
     !skipsForeignKeys &&
@@ -281,6 +286,15 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   job.logAs(
     isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, skipsForeignKeys, sqlMode },
   );
+}
+
+/** Returns the edited statement, with its global indexes in the form that MySQL accepts. */
+function alterText(editor: DefinitionEditor, query: string, change: AlteredTable): string {
+  const actions = rewriteIndexActions(editor, query, change);
+  if (actions.length > 0 && editor.statement.kind !== 'alter-table')
+    return `ALTER TABLE ${nameText(change.place)} ${actions.join(', ')}`;
+  editor.prependActions(actions);
+  return editor.isEdited ? editor.toString() : query;
 }
 
 /** New foreign keys that name no columns of their parent get them only when the change is committed. */
@@ -343,6 +357,12 @@ export function logPartitionChange(
   editOptions(editor, editor.statement as ddl.AlterTable, table);
   evaluateBounds(context, editor, editor.statement as ddl.AlterTable);
   const rebuilt = exchanged.filter((each) => instantChangesOf(each.table) > 0);
-  if (!editor.isEdited && rebuilt.length === 0) return;
-  job.logAs({ statements: [...rebuilt.map(({ place }) => `ALTER TABLE ${nameText(place)} FORCE`), editor.toString()] });
+  const statements = [...rebuilt.map(({ place }) => `ALTER TABLE ${nameText(place)} FORCE`), editor.toString()];
+  const [, other] = exchanged;
+  const keys = other && exchangedKeyActions(table, other.table);
+  if (other !== undefined && keys !== undefined) {
+    statements.unshift(`ALTER TABLE ${nameText(other.place)} ${keys.demote}`);
+    statements.push(`ALTER TABLE ${nameText(other.place)} ${keys.restore}`);
+  }
+  if (editor.isEdited || statements.length > 1) job.logAs({ statements });
 }

@@ -61,7 +61,7 @@ export async function showTableRegions(
   if (what.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
   const table = tableOf(session, what.table);
   const ranges: readonly KeyRange[] =
-    what.index === undefined ? tableRanges(table) : indexRanges(table, indexOf(table, what.index.name).id);
+    what.index === undefined ? tableRanges(table) : indexRanges(table, indexOf(table, what.index.name));
   const found = await askCluster(session, (cluster) => Promise.all(ranges.map((range) => cluster.regions(range))));
   // Adjacent partitions may share a region.
   const regions = [...new Map(found.flat().map((region) => [region.region.regionId, region])).values()];

@@ -1,7 +1,7 @@
 /** Parses the options of a partition definition. */
 
-import { type PartitionPart, sqlErrors } from '../../../engine/index.ts';
-import type * as ddl from '../../../parser/index.ts';
+import { type PartitionPart, sqlErrors } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
 
 const MAX_COMMENT = 1024;
 const STORED_OPTIONS: ReadonlySet<string> = new Set(['max_rows', 'min_rows', 'nodegroup']);

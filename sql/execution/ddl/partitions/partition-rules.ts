@@ -1,16 +1,16 @@
 /** MySQL's rules for partition functions and partition column lists. */
 
-import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import { type Expression, type Identifier, nodesOfKind } from '../../../parser/index.ts';
-import { expressionText } from '../../planning/binder/expression-text.ts';
-import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
+import { type Expression, type Identifier, nodesOfKind } from '../../../../parser/index.ts';
+import { expressionText } from '../../../planning/binder/expression-text.ts';
+import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
 import {
   bindPartitionExpression,
   TEMPORAL_ARGUMENTS,
   type TemporalKind,
-} from '../../schema/partition/partition-expression.ts';
-import { findNamed } from './ddl-context.ts';
-import { engineOf } from './table-options.ts';
+} from '../../../schema/partition/partition-expression.ts';
+import { findNamed } from '../ddl-context.ts';
+import { engineOf } from '../table-options.ts';
 
 const MAX_COLUMNS = 16;
 

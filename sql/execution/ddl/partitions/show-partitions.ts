@@ -1,9 +1,9 @@
 /** PARTITION BY … as SHOW CREATE TABLE prints it. */
 
-import type { PartitionInfo, PartitioningInfo, PartitionPart, PartitionRule } from '../../../engine/index.ts';
-import { escapeQuotes, NONRESERVED_WORDS, quoteIdentifier, RESERVED_WORDS } from '../../../parser/index.ts';
-import { MAXVALUE } from '../../schema/partition/partition-value.ts';
-import { policyOf } from '../../schema/placement/placed-table.ts';
+import type { PartitionInfo, PartitioningInfo, PartitionPart, PartitionRule } from '../../../../engine/index.ts';
+import { escapeQuotes, NONRESERVED_WORDS, quoteIdentifier, RESERVED_WORDS } from '../../../../parser/index.ts';
+import { MAXVALUE } from '../../../schema/partition/partition-value.ts';
+import { policyOf } from '../../../schema/placement/placed-table.ts';
 
 type PlacementText = (policy: string | undefined) => string;
 

@@ -1,13 +1,13 @@
 /** Builds the partitioning metadata from a PARTITION BY clause, and validates it by MySQL's rules. */
 
-import type { TableId } from '../../../base/index.ts';
+import type { TableId } from '../../../../base/index.ts';
 import {
   type ColumnInfo,
   columnAssigner,
   type Datum,
   deriveEvaluation,
   type FieldType,
-  type IndexInfo,
+  isGlobalIndex,
   type PartitionInfo,
   type PartitioningInfo,
   type PartitionListing,
@@ -17,19 +17,19 @@ import {
   SqlError,
   sqlErrors,
   type TableInfo,
-} from '../../../engine/index.ts';
-import type * as ddl from '../../../parser/index.ts';
-import type { Expression } from '../../../parser/index.ts';
-import { expressionText } from '../../planning/binder/expression-text.ts';
-import { bindRowExpression } from '../../planning/binder/table-expression.ts';
-import { binlogSettingsKey, hasEventFormat, PARTITION_FORMAT } from '../../schema/catalog/binlog-records.ts';
-import { bindPartitionExpression } from '../../schema/partition/partition-expression.ts';
-import { partitionFunction } from '../../schema/partition/partition-function.ts';
-import { MAXVALUE, valueText } from '../../schema/partition/partition-value.ts';
-import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
+} from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import type { Expression } from '../../../../parser/index.ts';
+import { expressionText } from '../../../planning/binder/expression-text.ts';
+import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
+import { binlogSettingsKey, hasEventFormat, PARTITION_FORMAT } from '../../../schema/catalog/binlog-records.ts';
+import { bindPartitionExpression } from '../../../schema/partition/partition-expression.ts';
+import { isUniqueAcrossPartitions, partitionFunction } from '../../../schema/partition/partition-function.ts';
+import { MAXVALUE, valueText } from '../../../schema/partition/partition-value.ts';
+import { type DdlContext, evaluateConstant, warnOf } from '../ddl-context.ts';
+import { optionsWithPolicy } from '../placement-options.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';
-import { optionsWithPolicy } from './placement-options.ts';
 
 export const MAX_PARTITIONS = 8192;
 
@@ -264,12 +264,10 @@ function checkValues(table: Partitioned, partitioning: PartitioningInfo): void {
   if (method === 'list' && listed.size < count) throw sqlErrors.multipleDefConstInListPart();
 }
 
-/** Every unique key must include all partition columns, because uniqueness is checked per partition. */
+/** Every local unique key must include all partition columns, because uniqueness is checked per partition. */
 export function checkUniqueKeys(table: Partitioned, partitioning: PartitioningInfo): void {
-  const { offsets } = partitionFunction({ ...(table as TableInfo), partitioning });
-  const holdsAll = ({ columns }: IndexInfo): boolean =>
-    offsets.every((offset) => columns.some((part) => part.columnOffset === offset && part.prefixLength < 0));
-  const failing = table.indexes.find((index) => (index.unique || index.primary) && !holdsAll(index));
+  const whole = { ...(table as TableInfo), partitioning };
+  const failing = table.indexes.find((index) => !isGlobalIndex(index) && isUniqueAcrossPartitions(whole, index));
   if (failing !== undefined) {
     throw sqlErrors.uniqueKeyNeedAllFieldsInPf(failing.primary ? 'PRIMARY KEY' : 'UNIQUE INDEX');
   }

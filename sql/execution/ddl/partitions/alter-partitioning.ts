@@ -1,10 +1,11 @@
 /** ALTER TABLE … PARTITION BY and REMOVE PARTITIONING, and the validation of other changes to a partitioned table. */
 
-import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import type * as ddl from '../../../parser/index.ts';
-import { columnarReplicasOf } from '../../schema/catalog/columnar-replicas.ts';
-import { partitionFunction } from '../../schema/partition/partition-function.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
+import { partitionFunction } from '../../../schema/partition/partition-function.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { withIndexScopes } from './index-scope.ts';
 import { buildPartitioning, checkPartitioning, knownPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
 
@@ -18,14 +19,14 @@ export async function withPartitioning(
   actions: readonly ddl.AlterTableAction[],
 ): Promise<TableInfo> {
   const action = actions.find(({ kind }) => kind === 'partition-by' || kind === 'remove-partitioning');
-  if (action === undefined) return after;
-  if (action.kind !== 'partition-by') {
+  if (action?.kind === 'remove-partitioning') {
     if (after.partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
-    return { ...after, partitioning: undefined };
+    return withIndexScopes(context, { ...after, partitioning: undefined }, undefined);
   }
-  const node = await knownPartitioning(context, action.partitioning);
-  if (node === undefined) return after;
-  return { ...after, partitioning: buildPartitioning(context, node, after, () => NO_ID) };
+  const node = action?.kind === 'partition-by' ? await knownPartitioning(context, action.partitioning) : undefined;
+  if (node === undefined) return withIndexScopes(context, after, after.partitioning && {});
+  const scoped = withIndexScopes(context, after, node);
+  return { ...scoped, partitioning: buildPartitioning(context, node, scoped, () => NO_ID) };
 }
 
 /** Throws 1178, 1214, 1488, 1503, 1506 and 3855. */

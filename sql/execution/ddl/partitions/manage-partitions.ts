@@ -1,27 +1,22 @@
 /**
  * ALTER TABLE … ADD, DROP, TRUNCATE, COALESCE, REORGANIZE and REBUILD PARTITION. The key ranges of removed partitions
- * are discarded, and rows are copied only if they may belong to another partition afterwards. Writers are blocked
- * throughout.
+ * are discarded, and rows are copied only if they may belong to another partition afterwards.
  */
 
-import type { TableId } from '../../../base/index.ts';
+import type { TableId } from '../../../../base/index.ts';
 import {
   type PartitionInfo,
   type PartitioningInfo,
-  recordRange,
   sqlErrors,
   storedIds,
   type TableInfo,
-  tableRange,
-} from '../../../engine/index.ts';
-import type * as ddl from '../../../parser/index.ts';
-import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
-import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
-import { emptyPartitions } from '../../schema/partition/new-ranges.ts';
-import { boundKey, partitionFunction } from '../../schema/partition/partition-function.ts';
-import { copyTable } from './backfill.ts';
-import { changeSchema, type DdlContext, databaseFor } from './ddl-context.ts';
+} from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { emptyPartitions } from '../../../schema/partition/new-ranges.ts';
+import { boundKey, partitionFunction } from '../../../schema/partition/partition-function.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition-definition.ts';
+import { replacePartitions } from './replace-partitions.ts';
 
 type Action = ddl.AlterTableAction;
 type ActionOf<K extends Action['kind']> = Extract<Action, { readonly kind: K }>;
@@ -47,7 +42,7 @@ interface PartitionChangeResult {
   readonly moved: readonly PartitionInfo[];
 }
 
-/** `table` must be current and have no writers. Throws MySQL's errors for invalid actions. */
+/** Throws MySQL's errors for invalid actions. */
 export async function managePartitions(
   context: DdlContext,
   database: string,
@@ -59,43 +54,16 @@ export async function managePartitions(
   // A dry run with placeholder ids reports errors before anything is written.
   const planned = applyPartitionAction(context, table, partitioning, action, () => 0);
   if (planned === undefined) return;
-  const { storage } = context.catalog;
-  const copyIds: number[] = [];
-  const isCopying = planned.moved.length > 0;
-  const replace = (schema: SchemaEdit, next: PartitioningInfo): void => {
-    const { info } = databaseFor(schema, context, database);
-    const kept = new Set<number>(storedIds({ ...table, partitioning: next }));
-    schema.putTable(info, { ...table, partitioning: next });
-    for (const id of storedIds(table)) if (!kept.has(id)) schema.discard(tableRange(id));
-  };
-  if (!isCopying) {
-    await changeSchema(context, (schema) => {
-      const made = applyPartitionAction(context, table, partitioning, action, () => schema.allocateId());
-      if (made !== undefined) replace(schema, made.partitioning);
-    });
-    // The number of removed rows is unknown, so the row count is invalidated.
-    if (action.kind !== 'add-partition') context.catalog.statistics.forget(table.id);
-    return;
-  }
-  const made = await changeSchema(context, (schema) => {
-    const nextId = (): number => beginCopy(schema, table.id, copyIds);
-    return applyPartitionAction(context, table, partitioning, action, nextId) as PartitionChangeResult;
+  const moved = planned.moved.flatMap(leafIds);
+  const staying = new Set([...moved, ...storedIds({ ...table, partitioning: planned.partitioning })]);
+  await replacePartitions(context, {
+    database,
+    table,
+    moved,
+    dropped: storedIds(table).filter((id) => !staying.has(id)),
+    partitioning: (nextId) =>
+      (applyPartitionAction(context, table, partitioning, action, nextId) as PartitionChangeResult).partitioning,
   });
-  let mayBeSwapped = false;
-  try {
-    const ranges = made.moved.flatMap(leafIds).map(recordRange);
-    const after = { ...table, partitioning: made.partitioning };
-    const { timeZone } = context.statement.evaluation;
-    await copyTable(storage, table, after, (row) => [...row], timeZone, ranges);
-    await changeSchema(context, (schema) => {
-      replace(schema, made.partitioning);
-      endCopy(schema, ...copyIds);
-      mayBeSwapped = true;
-    });
-  } catch (error) {
-    await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
-    throw error;
-  }
 }
 
 function leafIds(partition: PartitionInfo): readonly TableId[] {

@@ -1,0 +1,231 @@
+/**
+ * ALTER TABLE … EXCHANGE PARTITION … WITH TABLE, which swaps the key ranges of the partition and the table. If their
+ * definitions match but use different column or index ids, or if an index is global, the rows of both are copied
+ * instead.
+ */
+
+import type { TableId } from '../../../../base/index.ts';
+import {
+  type ColumnInfo,
+  type IndexInfo,
+  identityOf,
+  isGlobalIndex,
+  type PartitioningInfo,
+  type PartitionPart,
+  partitionLeaves,
+  recordRange,
+  sqlErrors,
+  type TableInfo,
+} from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
+import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
+import { autoIncrementKey, rowIdKey, tableKey } from '../../../schema/catalog/meta-keys.ts';
+import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
+import { partitionFunction } from '../../../schema/partition/partition-function.ts';
+import { copyTable } from '../backfill.ts';
+import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
+import { changeSchema, type DdlContext, databaseFor, type QualifiedName } from '../ddl-context.ts';
+import { requireUnchanged } from '../online-index.ts';
+import { scanRows } from '../scan-rows.ts';
+import { showCreateTable } from '../show-create.ts';
+import { forgetAllocators } from '../table-statements.ts';
+import { replacePartitions } from './replace-partitions.ts';
+
+type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partition' }>;
+
+/** Throws 1062, 1505, 1526, 1732 to 1737, or 1740. */
+export async function exchangePartition(
+  context: DdlContext,
+  database: string,
+  table: TableInfo,
+  action: Exchange,
+  other: { readonly place: QualifiedName; readonly table: TableInfo },
+): Promise<void> {
+  const { partitioning } = table;
+  if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
+  const at = leafNamed(table, partitioning, action.partition.name);
+  checkPair(context, table, other);
+  const old = (partitionLeaves(partitioning)[at] as { readonly id: TableId }).id;
+  const pair = { database, table, partitioning, at, old, other };
+  if (hasSameIds(table, other.table) && !table.indexes.some(isGlobalIndex)) await swapRanges(context, pair, action);
+  else await swapCopies(context, pair);
+  forgetAllocators(context, other.table);
+  context.catalog.statistics.forget(table.id);
+  context.catalog.statistics.forget(other.table.id);
+}
+
+interface ExchangedPair {
+  readonly database: string;
+  readonly table: TableInfo;
+  readonly partitioning: PartitioningInfo;
+  /** The partition's position among the leaves, and its id. */
+  readonly at: number;
+  readonly old: TableId;
+  readonly other: { readonly place: QualifiedName; readonly table: TableInfo };
+}
+
+function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Exchange): Promise<void> {
+  const { database, table, partitioning, at, old } = pair;
+  const other = pair.other.table;
+  const { withoutWriters = (alone) => alone() } = context;
+  return withoutWriters(async () => {
+    if (validation) await checkRows(context, table, at, other);
+    const counters = await mergeCounters(context, pair);
+    await changeSchema(context, (schema) => {
+      // Rows keep the values of dropped columns, so neither table may use those ids again.
+      const nextColumnId = Math.max(table.nextColumnId, other.nextColumnId);
+      requireUnchanged(schema, table);
+      const after = {
+        ...withoutInstantChanges(table),
+        nextColumnId,
+        partitioning: withLeafId(partitioning, at, other.id),
+      };
+      schema.putTable(databaseFor(schema, context, database).info, after);
+      publishOther(context, schema, pair, { ...other, id: old, nextColumnId }, counters);
+    });
+  });
+}
+
+function swapCopies(context: DdlContext, pair: ExchangedPair): Promise<void> {
+  const { catalog } = context;
+  const { timeZone } = context.statement.evaluation;
+  const { database, table, partitioning, at, old } = pair;
+  const other = pair.other.table;
+  let otherCopy = other;
+  let counters: readonly Counter[] = [];
+  const copyRows = async (after: TableInfo): Promise<void> => {
+    // A copy routes each row by the partition function, so it needs validation even under WITHOUT VALIDATION.
+    await checkRows(context, table, at, other);
+    const nextRowId = () => catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
+    await copyTable(catalog, other, after, (row) => [...row], timeZone, { nextRowId });
+    await copyTable(catalog, table, otherCopy, (row) => [...row], timeZone, { rows: [recordRange(old)] });
+    counters = await mergeCounters(context, pair);
+  };
+  const publish = (schema: SchemaEdit): void => {
+    publishOther(context, schema, pair, otherCopy, counters);
+    schema.discardTable(other);
+  };
+  return replacePartitions(context, {
+    database,
+    table,
+    moved: [],
+    dropped: [old],
+    partitioning: (nextId) => {
+      otherCopy = { ...other, id: nextId() as TableId };
+      return withLeafId(partitioning, at, nextId() as TableId);
+    },
+    exchange: { other, copyRows, publish },
+  });
+}
+
+interface Counter {
+  readonly key: typeof rowIdKey;
+  readonly used: bigint;
+}
+
+/** Returns the last ids of either table, and advances the partitioned one past them, so that none is allocated again. */
+async function mergeCounters(
+  { catalog: { ids } }: DdlContext,
+  { table, other }: ExchangedPair,
+): Promise<readonly Counter[]> {
+  const counters: Counter[] = [];
+  for (const key of [rowIdKey, autoIncrementKey]) {
+    const own = key(table.databaseId, table.id);
+    const [left, right] = [await ids.peek(own), await ids.peek(key(other.table.databaseId, other.table.id))];
+    const used = (left > right ? left : right) - 1n;
+    if (used > 0n) await ids.rebase(own, used);
+    counters.push({ key, used });
+  }
+  return counters;
+}
+
+/** Replaces the unpartitioned table by `after`, which has another id. */
+function publishOther(
+  context: DdlContext,
+  schema: SchemaEdit,
+  { other: { place, table: before } }: ExchangedPair,
+  after: TableInfo,
+  counters: readonly Counter[],
+): void {
+  requireUnchanged(schema, before);
+  const { info } = databaseFor(schema, context, place.database);
+  schema.putTable(info, { ...withoutInstantChanges(after), identity: identityOf(before) });
+  schema.transaction.delete(tableKey(before.databaseId, before.id));
+  for (const { key, used } of counters) {
+    schema.transaction.delete(key(before.databaseId, before.id));
+    if (used > 0n) schema.transaction.put(key(after.databaseId, after.id), encodeCounter(used));
+  }
+}
+
+function leafNamed({ name: table }: TableInfo, partitioning: PartitioningInfo, name: string): number {
+  const { partitions } = partitioning;
+  const isNamed = (part: PartitionPart | undefined): boolean => part?.name.toLowerCase() === name.toLowerCase();
+  const at = partitionLeaves(partitioning).findIndex(({ partition, subpartition }) =>
+    isNamed(subpartition < 0 ? partitions[partition] : partitions[partition]?.subpartitions[subpartition]),
+  );
+  if (at >= 0) return at;
+  throw partitions.some(isNamed) ? sqlErrors.partitionInsteadOfSubpartition() : sqlErrors.unknownPartition(name, table);
+}
+
+function withLeafId(partitioning: PartitioningInfo, at: number, id: TableId): PartitioningInfo {
+  const { partition: where, subpartition } = partitionLeaves(partitioning)[at]!;
+  return {
+    ...partitioning,
+    partitions: partitioning.partitions.map((partition, i) => {
+      if (i !== where) return partition;
+      if (subpartition < 0) return { ...partition, id };
+      const subpartitions = partition.subpartitions.map((part, j) => (j === subpartition ? { ...part, id } : part));
+      return { ...partition, subpartitions };
+    }),
+  };
+}
+
+/* ---- compatibility checks ---- */
+
+function checkPair(
+  { environment }: DdlContext,
+  table: TableInfo,
+  { place, table: other }: { readonly place: QualifiedName; readonly table: TableInfo },
+): void {
+  if (other.partitioning !== undefined) throw sqlErrors.partitionExchangePartTable(other.name);
+  if (isTemporaryTable(other)) throw sqlErrors.partitionExchangeTempTable(other.name);
+  if (other.foreignKeys.length > 0 || environment.catalog.referencing(place.database, place.name).length > 0) {
+    throw sqlErrors.partitionExchangeForeignKey(other.name);
+  }
+  const differs = ['row_format', 'key_block_size', 'max_rows', 'min_rows'].find(
+    (name) => table.options[name]?.toLowerCase() !== other.options[name]?.toLowerCase(),
+  );
+  if (differs !== undefined) throw sqlErrors.partitionExchangeDifferentOption(differs.toUpperCase());
+  if (shape(table) !== shape(other)) throw sqlErrors.tablesDifferentMetadata();
+}
+
+/** Returns the table's columns, indexes and checks as SHOW CREATE TABLE prints them. */
+function shape(table: TableInfo): string {
+  const checks = table.checks.map((check) => ({ ...check, name: '' }));
+  const indexes = table.indexes.map((index) => ({ ...index, global: false }));
+  const layout = { indexes, shardRowIdBits: undefined, preSplitRegions: undefined };
+  return showCreateTable('', { ...table, ...layout, name: '', comment: '', partitioning: undefined, checks }, 1n);
+}
+
+/** Returns whether both tables encode rows and index entries identically. */
+function hasSameIds(table: TableInfo, other: TableInfo): boolean {
+  const isSameColumn = (column: ColumnInfo, i: number): boolean =>
+    column.id === other.columns[i]?.id &&
+    column.originDefault === undefined &&
+    other.columns[i]?.originDefault === undefined;
+  const isSameIndex = ({ id }: IndexInfo, i: number): boolean => id === other.indexes[i]?.id;
+  return table.columns.every(isSameColumn) && table.indexes.every(isSameIndex);
+}
+
+async function checkRows(context: DdlContext, table: TableInfo, at: number, other: TableInfo): Promise<void> {
+  const { timeZone } = context.statement.evaluation;
+  const place = partitionFunction(table);
+  await scanRows(context, other, other.columns, (rows) => {
+    for (const row of rows) {
+      const leaf = place.leafOf(row, timeZone);
+      if (leaf < 0) throw place.refusal(row, timeZone);
+      if (leaf !== at) throw sqlErrors.rowDoesNotMatchPartition();
+    }
+  });
+}

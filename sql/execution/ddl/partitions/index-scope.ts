@@ -1,0 +1,40 @@
+/** Decides which indexes of a new or altered table are global. */
+
+import { type IndexInfo, isGlobalIndex, isOrderedIndex, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
+import type { Partitioning } from '../../../../parser/index.ts';
+import { reportIgnored } from '../../../statement/compatibility.ts';
+import { type DdlContext, findNamed } from '../ddl-context.ts';
+import { handleKind } from '../table-definition.ts';
+
+/**
+ * Applies UPDATE INDEXES, and makes the indexes local that cannot be global. `partitioning` is undefined if the table
+ * will have no partitions, in which case every index spans the table anyway. Throws 1176.
+ */
+export function withIndexScopes(
+  context: DdlContext,
+  table: TableInfo,
+  partitioning: Pick<Partitioning, 'updatedIndexes'> | undefined,
+): TableInfo {
+  const updates = partitioning?.updatedIndexes ?? [];
+  if (updates.length === 0 && !table.indexes.some(isGlobalIndex)) return table;
+  const unknown = updates.find(({ name }) => findNamed(table.indexes, name) === undefined);
+  if (unknown !== undefined) throw sqlErrors.keyDoesNotExist(unknown.name, table.name);
+  const indexes = table.indexes.map(({ global: wasGlobal, ...local }): IndexInfo => {
+    const isWanted = findNamed(updates, local.name)?.global ?? wasGlobal === true;
+    if (!isWanted || partitioning === undefined) return local;
+    const instead = whyLocal(context, local);
+    if (instead === undefined) return { ...local, global: true };
+    reportIgnored(context.statement, { what: 'GLOBAL', instead });
+    return local;
+  });
+  return { ...table, indexes, ...handleKind(table.columns, indexes) };
+}
+
+export function canBeGlobal(index: IndexInfo): boolean {
+  return isOrderedIndex(index) || index.kind === 'array';
+}
+
+function whyLocal({ knowsGlobalIndexes }: DdlContext, index: IndexInfo): string | undefined {
+  if (!canBeGlobal(index)) return `a ${index.kind} index is always local`;
+  return knowsGlobalIndexes === true ? undefined : 'the index is local, because not all servers are upgraded';
+}

@@ -1,0 +1,188 @@
+/**
+ * Replaces some partitions of a table by others, and keeps its global indexes correct.
+ *
+ * If few rows are affected, writers are blocked, and the global index entries change in the transaction of the schema
+ * change. Otherwise the change is an online copy that shares the unaffected partitions with the original. A table with
+ * global indexes then gets a new id, under which those indexes are built again. In both cases, no entry ever refers to a
+ * partition that the table does not have, so readers and writers need not filter entries.
+ */
+
+import type { KvPair, TableId } from '../../../../base/index.ts';
+import {
+  type IndexInfo,
+  identityOf,
+  isGlobalIndex,
+  type PartitioningInfo,
+  recordRange,
+  sqlErrors,
+  storedIds,
+  type TableInfo,
+  type TimeZone,
+  tableRange,
+} from '../../../../engine/index.ts';
+import type { Transaction } from '../../../../tikv-lite/index.ts';
+import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
+import { explainLostJob } from '../../../schema/catalog/job-recorder.ts';
+import { tableKey } from '../../../schema/catalog/meta-keys.ts';
+import { pagesOf } from '../../../schema/catalog/range-scans.ts';
+import { beginCopy, endCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { partitionFunction } from '../../../schema/partition/partition-function.ts';
+import { GlobalEntries } from '../../../schema/table/global-entries.ts';
+import type { StoredRow } from '../../../schema/table/stored-row.ts';
+import { tableCodec } from '../../../schema/table/table-codec.ts';
+import { RangesScanner } from '../../../schema/table/table-scan.ts';
+import { copyTable, type RowMapping } from '../backfill.ts';
+import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
+import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
+import { type CopyPlan, onlineCopy } from '../online-copy.ts';
+import { requireUnchanged, SMALL_ROWS } from '../online-index.ts';
+import { OnlineJob } from '../online-job.ts';
+import { hasFewerRows } from '../scan-rows.ts';
+
+export interface PartitionChange {
+  readonly database: string;
+  readonly table: TableInfo;
+  /** Returns the new partitioning. It takes the ids of all new key ranges from `nextId`, always in the same order. */
+  partitioning(nextId: () => number): PartitioningInfo;
+  /** The old partitions whose rows go to new partitions, and those whose rows leave the table. */
+  readonly moved: readonly TableId[];
+  readonly dropped: readonly TableId[];
+  readonly exchange?: RowExchange;
+}
+
+/** The steps that EXCHANGE PARTITION adds. Both run while writers are blocked. */
+export interface RowExchange {
+  readonly other: TableInfo;
+  copyRows(after: TableInfo): Promise<void>;
+  publish(schema: SchemaEdit): void;
+}
+
+export async function replacePartitions(context: DdlContext, change: PartitionChange): Promise<void> {
+  const { job, catalog, withoutWriters = (alone) => alone() } = context;
+  const { database, table, dropped, exchange } = change;
+  const mayRunOnline = job !== undefined && context.knowsGlobalIndexes === true;
+  if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
+    const online = { ...context, job };
+    const copy = await onlineCopy(online, copyPlan(context, change));
+    await new OnlineJob(online, database, table, copy.change).run(copy.work).catch(explainLostJob);
+  } else {
+    await withoutWriters(async () => {
+      requireUnchanged({ snapshot: catalog.snapshot() }, table);
+      // The writers that this statement waited for may have added rows.
+      if (mayRunOnline && !(await affectsFewRows(context, change))) throw new TableIsChanging(NO_JOB);
+      await replaceBlocking(context, change);
+    });
+  }
+  // The number of rows that came and went is unknown, so the row count is invalidated.
+  if (dropped.length > 0) catalog.statistics.forget(table.id);
+  if (exchange !== undefined) catalog.statistics.forget(catalog.snapshot().table(database, table.name)?.id ?? table.id);
+}
+
+async function affectsFewRows(
+  context: DdlContext,
+  { table, moved, dropped, exchange }: PartitionChange,
+): Promise<boolean> {
+  const leaving = [...dropped, ...(exchange === undefined ? [] : [exchange.other.id])];
+  const ids = table.indexes.some(isGlobalIndex) ? [...moved, ...leaving] : moved;
+  return ids.length === 0 || hasFewerRows(context, table, SMALL_ROWS, ids);
+}
+
+function copyPlan(context: DdlContext, change: PartitionChange): CopyPlan {
+  const { table, dropped, exchange } = change;
+  return {
+    before: table,
+    dropped,
+    shadow: (nextId) => ({
+      ...table,
+      ...(table.indexes.some(isGlobalIndex) && { id: nextId() as TableId, identity: identityOf(table) }),
+      partitioning: change.partitioning(nextId),
+    }),
+    mapping: (after, { timeZone }) => intoNewPartitions(table, after, timeZone),
+    beforeSwap: async (after) => exchange?.copyRows(after),
+    replace: (schema, _current, after) => publish(context, schema, change, after),
+  };
+}
+
+/** EXCHANGE PARTITION … WITHOUT VALIDATION can leave a row that belongs in a partition which is in use. It raises 1737. */
+function intoNewPartitions(before: TableInfo, after: TableInfo, zone: TimeZone): RowMapping {
+  const old = new Set(storedIds(before));
+  const isInUse = storedIds(after).map((id) => old.has(id));
+  const place = partitionFunction(after);
+  return (row) => {
+    if (isInUse[place.leafOf(row, zone)] === true) throw sqlErrors.rowDoesNotMatchPartition();
+    return [...row];
+  };
+}
+
+function publish(
+  context: DdlContext,
+  schema: SchemaEdit,
+  { database, table, exchange }: PartitionChange,
+  after: TableInfo,
+): void {
+  schema.putTable(
+    databaseFor(schema, context, database).info,
+    exchange === undefined ? after : withoutInstantChanges(after),
+  );
+  if (after.id !== table.id) schema.transaction.delete(tableKey(table.databaseId, table.id));
+  exchange?.publish(schema);
+}
+
+async function replaceBlocking(context: DdlContext, change: PartitionChange): Promise<void> {
+  const { catalog } = context;
+  const { table, moved, dropped, exchange } = change;
+  const swap = async (schema: SchemaEdit, partitioning: PartitioningInfo): Promise<void> => {
+    requireUnchanged(schema, table);
+    const after = { ...table, partitioning };
+    if (table.indexes.some(isGlobalIndex)) await moveGlobalEntries(schema.transaction, change, after);
+    publish(context, schema, change, after);
+    for (const id of [...moved, ...dropped]) schema.discard(tableRange(id));
+  };
+  if (moved.length === 0 && exchange === undefined)
+    return changeSchema(context, (schema) =>
+      swap(
+        schema,
+        change.partitioning(() => schema.allocateId()),
+      ),
+    );
+  const copyIds: number[] = [];
+  const partitioning = await changeSchema(context, (schema) =>
+    change.partitioning(() => beginCopy(schema, table.id, copyIds)),
+  );
+  // The global indexes are in use, so they must not change before the swap.
+  const indexes = table.indexes.map((index): IndexInfo => (isGlobalIndex(index) ? { ...index, state: 'none' } : index));
+  const target = { ...table, partitioning, indexes };
+  let mayBeSwapped = false;
+  try {
+    const { timeZone } = context.statement.evaluation;
+    await copyTable(catalog, table, target, intoNewPartitions(table, target, timeZone), timeZone, {
+      rows: moved.map(recordRange),
+    });
+    await exchange?.copyRows(target);
+    await changeSchema(context, async (schema) => {
+      await swap(schema, partitioning);
+      endCopy(schema, ...copyIds);
+      mayBeSwapped = true;
+    });
+  } catch (error) {
+    await catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
+    throw error;
+  }
+}
+
+/** Deletes the entries of the old partitions' rows, and adds those of the new ones. Throws 1062. */
+async function moveGlobalEntries(
+  transaction: Transaction,
+  { table, moved, dropped }: PartitionChange,
+  after: TableInfo,
+): Promise<void> {
+  const entries = new GlobalEntries(table);
+  const codec = tableCodec(table);
+  const pagesIn = (ids: readonly TableId[]) => pagesOf(new RangesScanner(transaction, ids.map(recordRange), {}));
+  const decode = ({ key, value }: KvPair): StoredRow => entries.decode(codec.handleOf(key), value);
+  for await (const page of pagesIn([...moved, ...dropped]))
+    for (const pair of page) entries.remove(transaction, decode(pair));
+  const old = new Set(storedIds(table));
+  for await (const page of pagesIn(storedIds(after).filter((id) => !old.has(id))))
+    await entries.add(transaction, page.map(decode));
+}

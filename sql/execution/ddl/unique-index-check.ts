@@ -1,0 +1,52 @@
+/**
+ * Completes a unique global index after its backfill, which reads one partition after the other. Until the backfill has
+ * seen both of two duplicate rows, a writer of one can delete or overwrite the entry of the other. The index then has
+ * fewer entries than the table has rows.
+ */
+
+import { type IndexInfo, indexRange, type TableInfo } from '../../../engine/index.ts';
+import type { Scanner, Snapshot } from '../../../tikv-lite/index.ts';
+import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
+import { TableWriter } from '../../schema/table/table-writer.ts';
+import { type IndexLoad, writeEntryOf } from './index-load.ts';
+
+/** Adds the missing entries, or throws 1062. Writers cannot add duplicates, so each round leaves fewer of them. */
+export async function completeUniqueIndex(load: IndexLoad, table: TableInfo, index: IndexInfo): Promise<void> {
+  const { storage, evaluation } = load;
+  const count = async (scanner: Scanner): Promise<number> => {
+    let pairs = 0;
+    await eachPage(scanner, evaluation, (page) => {
+      pairs += page.length;
+    });
+    return pairs;
+  };
+  for (;;) {
+    const snapshot = storage.snapshot(await storage.currentTs());
+    const release = snapshot.hold();
+    try {
+      const entries = await count(snapshot.scan(indexRange(table.id, index.id), {}));
+      if (entries >= (await count(scanRecords(snapshot, table, {})))) return;
+      await addMissingEntries(load, snapshot, new TableWriter(table), index);
+    } finally {
+      release();
+    }
+  }
+}
+
+function addMissingEntries(load: IndexLoad, snapshot: Snapshot, writer: TableWriter, index: IndexInfo): Promise<void> {
+  const { codec, table } = writer;
+  const { timeZone } = load.evaluation;
+  const [decoder, entries] = [codec.rowDecoder(), codec.indexCodec(index)];
+  return eachPage(scanRecords(snapshot, table, {}), load.evaluation, async (page) => {
+    const expected = page.map(({ key, value }) => {
+      const handle = codec.handleOf(key);
+      return { handle, key: entries.encodeKey(decoder.decode(handle, value, timeZone), handle, timeZone) };
+    });
+    const found = await snapshot.batchGet(expected.map(({ key }) => key));
+    for (const { handle, key } of expected) {
+      const value = found.get(key);
+      if (value === undefined || entries.decodeHandle(key, value) !== handle)
+        await writeEntryOf(load, writer, index, handle);
+    }
+  });
+}

@@ -1,0 +1,77 @@
+/** Writes only the global index entries of rows, for DDL that changes the partitions of a table. It takes no locks. */
+
+import {
+  findTimeZone,
+  type Handle,
+  type IndexCodec,
+  type IndexEntry,
+  isGlobalIndex,
+  nullRow,
+  type RowDecoder,
+  type TableInfo,
+  type TimeZone,
+} from '../../../engine/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import type { ArrayIndex } from './array-index.ts';
+import type { StoredRow } from './stored-row.ts';
+import { TableWriter } from './table-writer.ts';
+
+type OwnedEntry = IndexEntry & { readonly index: IndexCodec };
+
+/** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
+const UTC = findTimeZone('+00:00') as TimeZone;
+
+export class GlobalEntries {
+  readonly #writer: TableWriter;
+  readonly #indexes: readonly IndexCodec[];
+  readonly #arrays: readonly ArrayIndex[];
+  /** The columns that the entries depend on. */
+  readonly #offsets: readonly number[];
+  readonly #decoder: RowDecoder;
+
+  constructor(table: TableInfo) {
+    this.#writer = new TableWriter(table);
+    const { codec } = this.#writer;
+    this.#indexes = codec.indexes.filter(({ index }) => isGlobalIndex(index));
+    this.#arrays = codec.arrays.filter(({ index }) => isGlobalIndex(index));
+    const all = [...this.#indexes, ...this.#arrays.map((array) => array.codec)];
+    this.#offsets = [...new Set(all.flatMap(({ columnOffsets }) => columnOffsets))];
+    this.#decoder = codec.decoder(this.#offsets);
+  }
+
+  /** Decodes the indexed columns of a record. The other columns are NULL. */
+  decode(handle: Handle, record: Uint8Array): StoredRow {
+    const found = this.#decoder.decode(handle, record, UTC);
+    const values = nullRow(this.#writer.table.columns.length);
+    for (const [at, offset] of this.#offsets.entries()) values[offset] = found[at] ?? null;
+    return { handle, values };
+  }
+
+  /** Encodes a row from `decode` as a short record, from which its entries can be found again. */
+  encode({ values }: StoredRow): Uint8Array {
+    return this.#writer.codec.encodeRow(values, UTC);
+  }
+
+  /** Adds the entries of rows that have none. Throws 1062. */
+  async add(transaction: Transaction, rows: readonly StoredRow[]): Promise<void> {
+    const entries = rows.flatMap((row) => this.#entriesOf(row).map((entry) => ({ row, ...entry })));
+    const stored = await transaction.batchGet(entries.filter(({ distinct }) => distinct).map(({ key }) => key));
+    for (const { row, index, key, value, distinct } of entries) {
+      const buffered = transaction.buffered(key);
+      const isTaken = buffered === undefined ? stored.has(key) : buffered !== null;
+      if (distinct && isTaken) throw this.#writer.dupEntry(row, index);
+      transaction.put(key, value);
+    }
+  }
+
+  remove(transaction: Transaction, row: StoredRow): void {
+    for (const { key } of this.#entriesOf(row)) transaction.delete(key);
+  }
+
+  #entriesOf({ values, handle }: StoredRow): readonly OwnedEntry[] {
+    return [
+      ...this.#indexes.map((index) => ({ ...index.encode(values, handle, UTC), index })),
+      ...this.#arrays.flatMap((array) => array.entries(values, handle, UTC)),
+    ];
+  }
+}

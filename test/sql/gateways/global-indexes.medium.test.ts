@@ -1,0 +1,136 @@
+/** Tests global indexes with two gateways: interrupted and concurrent changes, snapshots, locks and old versions. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FEATURES, keyOf, prefixRange, SeededRandom, type Ts } from '../../../base/index.ts';
+import { DiscardedRanges } from '../../../sql/schema/catalog/discarded-ranges.ts';
+import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
+import { scanAll } from '../../../sql/schema/catalog/range-scans.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
+import { GlobalIndexWorkload, KEY_LAYOUTS } from '../../support/global-index-workload.ts';
+import { openTwoGateways, type TwoGateways } from './two-gateways.ts';
+
+const SMALL = [
+  'CREATE TABLE d.t (id INT PRIMARY KEY GLOBAL, p INT, v INT, KEY (v) GLOBAL) PARTITION BY HASH (p) PARTITIONS 2',
+  'INSERT INTO d.t VALUES (1, 0, 10), (2, 1, 20)',
+];
+
+async function open(statements: readonly string[]) {
+  const gateways = await openTwoGateways();
+  const [first, second] = [gateways.a.session(), gateways.b.session()];
+  for (const sql of ['CREATE DATABASE d', ...statements]) await first.query(sql);
+  return { ...gateways, first, second, [Symbol.asyncDispose]: gateways.close };
+}
+
+async function countKeys({ b: { storage } }: TwoGateways): Promise<number> {
+  return (await scanAll(storage.snapshot(await storage.currentTs()), prefixRange(keyOf('t')))).length;
+}
+
+/** Stalls the first gateway once its next change has written some keys, and resolves then. */
+async function stallDuring(gateways: TwoGateways, start: () => Promise<unknown>) {
+  const { a, world } = gateways;
+  const before = await world.settle(countKeys(gateways));
+  const stalled = new Promise<void>((resolve) => {
+    a.storage.beforeTimestamp = async () => {
+      if ((await countKeys(gateways)) === before || a.storage.beforeTimestamp === undefined) return;
+      a.storage.beforeTimestamp = undefined;
+      a.storage.hold();
+      resolve();
+      await a.storage.currentTs();
+    };
+  });
+  const outcome = start().catch((error: unknown) => error);
+  await world.settle(stalled);
+  return (): Promise<unknown> => {
+    a.storage.release();
+    return world.settle(outcome);
+  };
+}
+
+for (const [action, state] of [
+  ['REORGANIZE PARTITION old, low INTO (PARTITION low VALUES LESS THAN (15))', 'synced'],
+  ['DROP PARTITION old', 'synced'],
+  ['EXCHANGE PARTITION old WITH TABLE d.spare', 'rollback done'],
+] as const) {
+  test(`writes continue during ${action}, and another gateway ends the job without leaving keys`, async () => {
+    const workload = new GlobalIndexWorkload('d', KEY_LAYOUTS[0], 1000);
+    await using gateways = await open([
+      ...workload.create(),
+      'INSERT INTO d.member SELECT -1 - id, -1, id, tag FROM d.twin',
+    ]);
+    const { world, b, first, second } = gateways;
+    const release = await stallDuring(gateways, () => first.start(`ALTER TABLE d.member ${action}`));
+    const random = new SeededRandom(1);
+    for (let i = 0; i < 30; i++) for (const sql of workload.rowChange(random)) await second.query(sql);
+    const jobState = async () => (await second.query('ADMIN SHOW DDL JOBS 1'))[0]?.[11];
+    assert.equal(await jobState(), 'running');
+    await world.run(25_000);
+    assert.equal(await jobState(), state);
+    assert.ok((await release()) instanceof Error);
+    for (const sql of workload.checks()) assert.deepEqual(await second.query(sql), []);
+    await second.query('DROP DATABASE d');
+    await world.settle(new DiscardedRanges(b.storage).collect());
+    assert.equal(await world.settle(countKeys(gateways)), 0);
+  });
+}
+
+for (const [change, errno] of [
+  ['DELETE FROM d.t WHERE id = 1001', undefined],
+  ['UPDATE d.t SET id = 2001 WHERE id = 1001', 1062],
+  ['UPDATE d.t SET id = 2000 WHERE id = 1001', 1062],
+] as const) {
+  test(`a unique global index stays complete if ${change} changes a duplicate during the backfill`, async () => {
+    await using gateways = await open([
+      'CREATE TABLE d.t (id INT PRIMARY KEY, v INT) PARTITION BY HASH (id) PARTITIONS 2',
+      `INSERT INTO d.t VALUES ${Array.from({ length: 1002 }, (_, i) => `(${i}, ${i % 1001})`)}`,
+    ]);
+    const { first, second } = gateways;
+    const release = await stallDuring(gateways, () => first.start('ALTER TABLE d.t ADD UNIQUE (v) GLOBAL'));
+    await second.query(change);
+    assert.equal(((await release()) as { readonly errno?: number }).errno, errno);
+    await second.query('ADMIN CHECK TABLE d.t');
+  });
+}
+
+test('a global index shows a transaction its own change of a row that is newer than its snapshot', async () => {
+  await using gateways = await open(SMALL);
+  const { first, second } = gateways;
+  await first.query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
+  await second.query('UPDATE d.t SET v = v + 1');
+  await first.query('UPDATE d.t SET p = p + 2');
+  assert.equal(String(await first.query('SELECT v FROM d.t FORCE INDEX (v) ORDER BY v')), '11,21');
+});
+
+test('a locking read through a global index waits for a row that is moving to another partition', async () => {
+  await using gateways = await open(SMALL);
+  const { first, second, world } = gateways;
+  let p = 0;
+  for (const level of ['REPEATABLE READ', 'READ COMMITTED']) {
+    await second.query(`SET SESSION TRANSACTION ISOLATION LEVEL ${level}`);
+    for (const read of ['id = 1 FOR UPDATE', 'v = 10 FOR UPDATE', 'id = 1 FOR SHARE', 'v < 11 FOR SHARE']) {
+      for (const session of [first, second]) await session.query('BEGIN');
+      await first.query(`UPDATE d.t SET p = ${++p} WHERE id = 1`);
+      const waiting = second.start(`SELECT p FROM d.t WHERE ${read}`);
+      await world.run(50);
+      await first.query('COMMIT');
+      assert.equal(String(await world.settle(waiting)), String(p), `${level}: ${read}`);
+      await second.query('COMMIT');
+    }
+  }
+});
+
+test('GLOBAL creates a local index with a warning until all gateways are upgraded, and that index stays local', async () => {
+  await using gateways = await open(['CREATE TABLE d.t (p INT, v INT) PARTITION BY HASH (p) PARTITIONS 2']);
+  const { a, first, world } = gateways;
+  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
+  const featureVersion = FEATURES['global-indexes'] - 1;
+  const old = encodeGateway({ gatewayId: 'old', serverId: 99, address: 'old:4000', ...lease, featureVersion });
+  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: old }]));
+  await assert.rejects(first.query('ALTER TABLE d.t ADD UNIQUE (v) GLOBAL'), { errno: 1503 });
+  await first.query('CREATE TABLE d.u (p INT, v INT, KEY (v) GLOBAL) PARTITION BY HASH (p) PARTITIONS 2');
+  assert.match(String(await first.query('SHOW WARNINGS')), /not all servers are upgraded/);
+  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: undefined }]));
+  await first.query('ALTER TABLE d.u ADD UNIQUE w (v) GLOBAL');
+  const scopes = "SELECT key_name, is_global FROM information_schema.tidb_indexes WHERE table_name = 'u' ORDER BY 1";
+  assert.equal(String(await first.query(scopes)), 'v,0,w,1');
+});
