@@ -353,13 +353,13 @@ export class QueryParser extends ExpressionParser {
 
   protected limitClause(): Limit | undefined {
     if (!this.accept('LIMIT')) return undefined;
-    const first = this.#limitValue();
-    if (this.accept(',')) return { count: this.#limitValue(), offset: first };
-    if (this.accept('OFFSET')) return { count: first, offset: this.#limitValue() };
+    const first = this.limitValue();
+    if (this.accept(',')) return { count: this.limitValue(), offset: first };
+    if (this.accept('OFFSET')) return { count: first, offset: this.limitValue() };
     return { count: first, offset: undefined };
   }
 
-  #limitValue(): Expression {
+  protected limitValue(): Expression {
     const { type } = this;
     if (type === TOKEN.integer || type === TOKEN.hex || type === TOKEN.parameter) return this.literal()!;
     return this.columnReference();

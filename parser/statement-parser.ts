@@ -498,13 +498,15 @@ export class StatementParser extends ProgramParser {
   }
 
   #batch(): BatchStatement {
-    const { start } = this;
+    const { start, index: from } = this;
     this.expect('BATCH');
-    if (this.accept('ON')) this.tableName();
+    const column = this.accept('ON') ? this.columnReference() : undefined;
     this.expect('LIMIT');
-    this.integer();
-    if (this.acceptAll('DRY', 'RUN')) this.accept('QUERY');
+    const size = this.limitValue();
+    const dryRun = this.acceptAll('DRY', 'RUN') ? (this.accept('QUERY') ? 'query' : 'statements') : undefined;
+    if (dryRun === undefined) this.clause(from, 'batch');
     if (!this.isAny('INSERT', 'REPLACE', 'UPDATE', 'DELETE')) throw this.unexpected();
-    return { kind: 'batch', statement: this.anyStatement(), start, end: this.end };
+    const statement = this.anyStatement() as BatchStatement['statement'];
+    return { kind: 'batch', column, size, dryRun, statement, start, end: this.end };
   }
 }

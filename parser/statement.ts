@@ -1,6 +1,6 @@
 /** The union type of all statements, and the AST of the statements that contain another one (EXPLAIN and BATCH). */
 
-import type { Delete, Expression, Insert, LoadData, QueryExpression, Span, Update } from './ast.ts';
+import type { ColumnReference, Delete, Expression, Insert, LoadData, QueryExpression, Span, Update } from './ast.ts';
 import type * as ddl from './ast-ddl.ts';
 import type { UtilityStatement } from './ast-utility.ts';
 
@@ -56,7 +56,11 @@ export interface ExplainStatement extends Span {
 /** BATCH [ON column] LIMIT n [DRY RUN [QUERY]] dml (TiDB). */
 export interface BatchStatement extends Span {
   readonly kind: 'batch';
-  readonly statement: Statement;
+  readonly column: ColumnReference | undefined;
+  /** An integer literal, a `?` placeholder or a local variable. */
+  readonly size: Expression;
+  readonly dryRun: 'statements' | 'query' | undefined;
+  readonly statement: Insert | Update | Delete;
 }
 
 /** A statement of only comments, which clients send as a ping. */

@@ -15,7 +15,7 @@ import { programErrors } from './program-errors.ts';
 import { recoveryErrors } from './recovery-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
-import { cut, error, type SqlWarning } from './sql-error.ts';
+import { cut, error, type SqlError, type SqlWarning } from './sql-error.ts';
 import { ttlErrors } from './ttl-errors.ts';
 import { vectorErrors } from './vector-errors.ts';
 import { windowErrors } from './window-errors.ts';
@@ -785,6 +785,12 @@ export const sqlErrors = {
       `data inconsistency in table: ${table}, index: ${index}, handle: ${fault.handle}, index-values:${inIndex} != record-values:${inRecord}`,
     );
   },
+  batchFailed: (progress: string, { errno, message }: SqlError) =>
+    error(8143, 'HY000', `BATCH failed: ${progress}. Error ${errno}: ${message}`),
+  /** Adds to an error how far a BATCH statement had come. */
+  batchStopped: (progress: string, { errno, sqlState, message }: SqlError) =>
+    error(errno, sqlState, `${message} (BATCH: ${progress})`),
+  invalidBatch: (rule: string) => error(8200, 'HY000', `BATCH ${rule}`),
   cancelledDdlJob: () => error(8214, 'HY000', 'Cancelled DDL job'),
   invalidAutoRandom: (cause: string) => error(8216, 'HY000', `Invalid auto random: ${cause}`),
   invalidSplitRegionRanges: (cause: string) => error(8212, 'HY000', `Failed to split region ranges: ${cause}`),

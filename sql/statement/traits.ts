@@ -65,6 +65,7 @@ const WRITES = { refusedInReadOnlyTransaction: true, refusedOnReadOnlyServer: tr
 const QUERY: StatementTraits = { ...REPORT, runsAs: 'plan' };
 const QUERY_INTO: StatementTraits = { ...QUERY, returnsRows: false };
 const DML: StatementTraits = { ...COMMAND, runsAs: 'plan', logged: 'rows' };
+const BATCH: StatementTraits = { ...REPORT, ...WRITES, refusedInFunctions: 'BATCH', logged: 'rows' };
 /** A command that changes accounts or other global objects. */
 const GLOBAL_CHANGE: StatementTraits = { ...COMMITTING, ...WRITES, logged: 'text' };
 const DDL: StatementTraits = { ...GLOBAL_CHANGE, runsAs: 'ddl' };
@@ -131,7 +132,7 @@ const TRAITS: {
   'load-data': ({ importClauses }) =>
     importClauses?.options.some(({ name }) => name === 'create_table') === true ? LOAD_NEW_TABLE : LOAD,
   binlog: { ...COMMAND, logged: 'rows' },
-  batch: { ...COMMAND, logged: 'rows' },
+  batch: ({ dryRun }) => (dryRun === undefined ? BATCH : REPORT),
   handler: { ...UNPREPARABLE, runsUnderLockTables: false },
   explain,
 

@@ -173,6 +173,7 @@ export function variableOf({ scope, rows }: Names, reference: ColumnReference): 
 
 /** The AST fields in which a name is always a column, never a variable. */
 const COLUMNS_ONLY: Readonly<Record<string, readonly string[]>> = {
+  batch: ['column'],
   insert: ['columns'],
   default: ['column'],
   'inserted-value': ['column'],

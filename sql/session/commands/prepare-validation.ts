@@ -14,6 +14,8 @@ export function validationTarget(statement: Statement): Statement | undefined {
     case 'update':
     case 'delete':
       return statement;
+    case 'batch':
+      return statement.statement;
     case 'explain':
       return statement.target.kind === 'statement' ? validationTarget(statement.target.statement) : undefined;
     case 'create-table':

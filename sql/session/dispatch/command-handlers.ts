@@ -6,6 +6,7 @@ import type { Statement } from '../../../parser/index.ts';
 import { ACCOUNT_COMMANDS } from '../commands/accounts/account-statements.ts';
 import { runAdmin } from '../commands/admin.ts';
 import { runBackup } from '../commands/backup.ts';
+import { runBatch } from '../commands/batch/run-batch.ts';
 import { purgeBinaryLogs } from '../commands/binary-logs.ts';
 import { runBinding } from '../commands/bindings.ts';
 import { runBinlog } from '../commands/binlog.ts';
@@ -60,7 +61,7 @@ const HANDLERS: Required<Commands> = {
   'set-config': runSetConfig,
   'placement-policy': runPlacementPolicy,
   binding: runBinding,
-  batch: notSupported,
+  batch: runBatch,
   sequence: notSupported,
 };
 

@@ -125,7 +125,7 @@ export class PlanRunner {
     run.lockedTables = plan.lockedTables;
     const { selectLimit } = state;
     const isInProgram = (this.#session.programs?.running.length ?? 0) > 0;
-    const isForClient = !isInProgram && answer.isExpression !== true;
+    const isForClient = !isInProgram && answer.isExpression !== true && answer.isInternal !== true;
     if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && isForClient) {
       run.selectLimit = selectLimit;
     }

@@ -42,6 +42,8 @@ export class SessionProcess implements Process {
   summary: StatementSummary | undefined;
   /** Returns the running statement, if that is not the command's whole text: one of several, or a prepared one. */
   currentText: (() => string) | undefined;
+  /** How far a command that runs many statements has come. It precedes their state in the process list. */
+  progress: string | undefined;
   readonly #session: Session;
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
@@ -98,6 +100,10 @@ export class SessionProcess implements Process {
   }
 
   stage(): string {
+    return this.progress === undefined ? this.#statementStage() : `${this.progress}: ${this.#statementStage()}`;
+  }
+
+  #statementStage(): string {
     const { locks, planRunner, server, transaction } = this.#session;
     if (this.#command === 'Sleep') return '';
     if (this.turn?.isWaiting === true) return 'Waiting for its resource group';

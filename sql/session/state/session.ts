@@ -38,6 +38,8 @@ export interface Answer {
   readonly more: boolean;
   /** The query evaluates an expression of another statement, such as SET or IF, and so locks what it reads. */
   readonly isExpression?: boolean | undefined;
+  /** The server needs all rows for itself, so sql_select_limit does not apply. */
+  readonly isInternal?: boolean | undefined;
 }
 
 /** The parts of a session that run statements. They are implemented in higher layers. */

@@ -240,9 +240,8 @@ const ROWS: readonly StatementCase[] = [
     kind: 'batch',
     sql: 'BATCH LIMIT 2 DELETE FROM d.t',
     usesTemporary: true,
-    needs: ['DELETE ON d.t'],
+    needs: ['DELETE ON d.t', 'SELECT ON d.t'],
     refusal: onTable('DELETE', 't'),
-    missing: 1235,
     onlyHere: true,
   },
   {

@@ -35,16 +35,18 @@ export function logEvent({ job, statement }: DdlContext, event: EventInfo, defin
     fix(schedule.ends, localText(event.ends ?? 0, timeZone));
   }
   editor.commentOutVectorTypes();
+  editor.hideFromMysql('batch');
   const invoker = node.kind === 'alter-program' ? definer : undefined;
   if (editor.isEdited || invoker !== undefined)
     job.logAs({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
 }
 
-/** Returns the definition of a stored program with the VECTOR types in the form that MySQL 8.0 accepts. */
+/** Returns the definition of a stored program with VECTOR types and BATCH clauses in the form that MySQL 8.0 accepts. */
 export function programForReplicas(text: string, mode: ast.ParserMode): string {
-  if (!/vector/i.test(text)) return text;
+  if (!/vector|batch/i.test(text)) return text;
   const editor = new DefinitionEditor(text, mode, { keepsExtensions: true });
   editor.commentOutVectorTypes();
+  editor.hideFromMysql('batch');
   return editor.isEdited ? editor.toString() : text;
 }
 
@@ -64,6 +66,7 @@ export function checkBodyForReplicas({ job, statement }: DdlContext): void {
 
 function extensionOf(node: { readonly kind?: unknown }): string | undefined {
   if (node.kind === 'join' && (node as ast.Join).type === 'full') return 'FULL OUTER JOIN';
+  if (node.kind === 'batch' && (node as ast.BatchStatement).dryRun !== undefined) return 'DRY RUN';
   if (node.kind !== 'select') return undefined;
   const { groupBy, qualify } = node as ast.Select;
   if (qualify !== undefined) return 'QUALIFY';

@@ -1,0 +1,129 @@
+/**
+ * Divides the sorted values of the batch column into ranges. Equal values stay in one range. Only the bounds are kept,
+ * in a buffer that spills to disk, so memory use does not depend on the number of rows or batches.
+ */
+
+import type { ValueOrPromise } from '../../../../base/index.ts';
+import {
+  type Batch,
+  DateTime,
+  type Datum,
+  encodeKeyDatum,
+  type FieldType,
+  type SpillableRowBuffer,
+  type TimeZone,
+  type TypedValue,
+  timestampFromUtc,
+  timestampToUtc,
+} from '../../../../engine/index.ts';
+import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
+import type { Session } from '../../state/session.ts';
+
+/** Both bounds are inclusive. NULL is below all other values. */
+export interface BatchRange {
+  readonly low: TypedValue;
+  readonly high: TypedValue;
+}
+
+const RANGES_PER_APPEND = 256;
+/** No time zone turns its clocks back further than this. */
+const MAX_REPEAT_MICROS = 3 * 3600 * 1_000_000;
+
+/** Receives the result of the dividing query. */
+export class BatchRanges implements ResultWriter {
+  count = 0;
+  first: BatchRange | undefined;
+  last: BatchRange | undefined;
+  readonly #type: FieldType;
+  readonly #size: number;
+  readonly #zone: TimeZone;
+  readonly #stored: SpillableRowBuffer;
+  readonly #pending: BatchRange[] = [];
+  /** The range that is being filled. */
+  #open: { readonly low: Datum; high: Datum; rows: number } | undefined;
+
+  constructor(session: Session, type: FieldType, size: number) {
+    this.#type = { ...type, nullable: true };
+    this.#size = size;
+    this.#zone = session.state.timeZone;
+    this.#stored = session.holdRows([this.#type, this.#type]);
+  }
+
+  ok(): void {}
+
+  columns(): void {}
+
+  rows({ columns, length }: Batch): ValueOrPromise<void> {
+    for (let row = 0; row < length; row++) {
+      const value = columns[0]?.values[row] ?? null;
+      if (this.#open !== undefined && this.#open.rows >= this.#size && this.#canDivide(this.#open.high, value))
+        this.#closeRange();
+      this.#open ??= { low: value, high: value, rows: 0 };
+      this.#open.high = value;
+      this.#open.rows++;
+    }
+    return this.#pending.length < RANGES_PER_APPEND ? undefined : this.#flush();
+  }
+
+  end(): void {
+    this.#closeRange();
+  }
+
+  async *read(): AsyncGenerator<BatchRange> {
+    if (this.#pending.length > 0) await this.#flush();
+    const reader = this.#stored.reader();
+    try {
+      await reader.open();
+      for (let batch = await reader.next(); batch !== null; batch = await reader.next()) {
+        const [lows, highs] = batch.columns;
+        for (let row = 0; row < batch.length; row++)
+          yield this.#range(lows?.values[row] ?? null, highs?.values[row] ?? null);
+      }
+    } finally {
+      await reader.close();
+    }
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#stored.close();
+  }
+
+  #canDivide(left: Datum, right: Datum): boolean {
+    if (this.#mayRepeat(left) || this.#mayRepeat(right)) return false;
+    return encodeKeyDatum(left, this.#type) !== encodeKeyDatum(right, this.#type);
+  }
+
+  /** Around the hour that a time zone repeats, local times are not in the order of their instants, so they are no bounds. */
+  #mayRepeat(value: Datum): boolean {
+    if (this.#type.name !== 'timestamp' || !(value instanceof DateTime) || this.#zone.isFixed) return false;
+    const utc = timestampToUtc(value, this.#zone).plus(0, MAX_REPEAT_MICROS);
+    const local = value.plus(0, MAX_REPEAT_MICROS);
+    if (utc === undefined || local === undefined) return false;
+    return value.repeatSeconds > 0 || timestampFromUtc(utc, this.#zone).compare(local) < 0;
+  }
+
+  #closeRange(): void {
+    if (this.#open === undefined) return;
+    // Only the first and the last of all values can be such bounds, so the wider range overlaps no other.
+    const widened = (value: Datum, days: number): Datum =>
+      this.#mayRepeat(value) ? ((value as DateTime).firstOccurrence().plus(days, 0) ?? value) : value;
+    this.last = this.#range(widened(this.#open.low, -1), widened(this.#open.high, 1));
+    this.first ??= this.last;
+    this.#pending.push(this.last);
+    this.count++;
+    this.#open = undefined;
+  }
+
+  #range(low: Datum, high: Datum): BatchRange {
+    return { low: { type: this.#type, value: low }, high: { type: this.#type, value: high } };
+  }
+
+  #flush(): ValueOrPromise<void> {
+    const ranges = this.#pending.splice(0);
+    const bounds = [ranges.map(({ low }) => low.value), ranges.map(({ high }) => high.value)];
+    return this.#stored.append({
+      length: ranges.length,
+      columns: bounds.map((values) => ({ kind: 'plain', type: this.#type, values })),
+    });
+  }
+}

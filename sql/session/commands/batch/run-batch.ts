@@ -1,0 +1,197 @@
+/**
+ * BATCH [ON column] LIMIT n, TiDB's non-transactional DML. One query divides the matching rows into ranges of the batch
+ * column. The statement then runs for each range in ascending order, as an ordinary autocommit statement with all of its
+ * checks, triggers and logging.
+ */
+
+import { yieldNow } from '../../../../base/index.ts';
+import { fieldTypes, SqlError, sqlErrors, type TypedValue, takeCodePoints } from '../../../../engine/index.ts';
+import { type BatchStatement, printQuery } from '../../../../parser/index.ts';
+import { wholeId } from '../../../schema/catalog/id-allocator.ts';
+import { rowIdKey } from '../../../schema/catalog/meta-keys.ts';
+import { Diagnostics } from '../../../statement/diagnostics.ts';
+import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import { placeholdersOf } from '../../state/binlog-metadata.ts';
+import { CapturingWriter } from '../../state/capture.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { addWarning, resultColumn, sendRows, textColumn } from '../rows.ts';
+import { type BatchRange, BatchRanges } from './batch-ranges.ts';
+import {
+  dividingQuery,
+  rangeCondition,
+  restrictedStatement,
+  type Template,
+  withLiterals,
+  withPlaceholders,
+} from './batch-statements.ts';
+import { type BatchTarget, batchTarget } from './batch-target.ts';
+
+const RESULT_COLUMNS = [resultColumn('number of jobs', fieldTypes.bigint()), textColumn('job status', 64)];
+const INTERRUPTED = sqlErrors.queryInterrupted().errno;
+const UNKNOWN_OUTCOME = sqlErrors.errorDuringCommit(0, '').errno;
+/** Clients show 512 characters of an error, which must also hold its cause. */
+const MAX_CONDITION_CHARACTERS = 140;
+
+export async function runBatch(session: Session, batch: BatchStatement, answer: Answer, source: Buffer): Promise<void> {
+  const { statements, state, process, planner, plans } = session;
+  const parameters = placeholdersOf(batch).length === 0 ? [] : statements.unbound;
+  statements.unbound = [];
+  const size = sizeOf(batch, parameters);
+  if (batch.dryRun === undefined) checkSession(session);
+  // Planning reports wrong names and missing privileges, even if no batch will run.
+  const request = plans.request(parameters.map(({ type }) => type));
+  session.access.check((await plans.plan(batch.statement, source, request)).needs);
+  const target = batchTarget(batch, planner.schema(), state.database);
+  const query = dividingQuery(target);
+  const sendTexts = (name: string, texts: readonly string[]): void =>
+    sendRows(
+      session,
+      [resultColumn(name, fieldTypes.longtext())],
+      texts.map((text) => [text]),
+      answer,
+    );
+  if (batch.dryRun === 'query') return sendTexts('query statement', [printQuery(query)]);
+
+  const ranges = new BatchRanges(session, target.column?.type ?? fieldTypes.bigint(), size);
+  const run = new BatchRun(session, target, ranges, restrictedStatement(batch.statement, target, source, parameters));
+  const { currentText } = process;
+  try {
+    await run.divide({ statement: query, source, parameterCount: parameters.length, plan: undefined }, parameters);
+    if (batch.dryRun === undefined) await run.runAll();
+  } finally {
+    process.progress = undefined;
+    process.currentText = currentText;
+    await ranges.close();
+  }
+  if (target.changesJoinedTable && ranges.count > 1)
+    addWarning(session, sqlErrors.invalidBatch('changes a joined table, whose rows may belong to several batches'));
+  if (batch.dryRun === undefined) sendRows(session, RESULT_COLUMNS, [[ranges.count, 'all succeeded']], answer);
+  else sendTexts('split statement examples', run.examples());
+}
+
+function sizeOf({ size }: BatchStatement, parameters: readonly TypedValue[]): number {
+  if (size.kind === 'column') throw sqlErrors.spUndeclaredVar(size.name.name);
+  const value = size.kind === 'parameter' ? parameters[size.index]?.value : size.kind === 'integer' ? size.value : 0;
+  const rows = Number(String(value));
+  if (!Number.isInteger(rows) || rows < 1) throw sqlErrors.invalidBatch('needs a positive integer as its LIMIT');
+  return rows;
+}
+
+function checkSession({ transaction, gtidNext, state }: Session): void {
+  if (!transaction.isAutocommit)
+    throw sqlErrors.invalidBatch('commits each batch, so it needs autocommit and cannot run in a transaction');
+  if (gtidNext.isGiven) throw sqlErrors.invalidBatch('commits each batch, so it needs gtid_next = AUTOMATIC');
+  if (state.readStalenessSeconds !== 0) throw sqlErrors.invalidBatch('cannot run while tidb_read_staleness is set');
+}
+
+class BatchRun {
+  readonly #session: Session;
+  readonly #target: BatchTarget;
+  readonly #ranges: BatchRanges;
+  readonly #restrict: (condition: Template) => Template;
+  #prepared: PreparedStatement | undefined;
+  #committedBatches = 0;
+  #affectedRows = 0;
+  /** The range that all committed batches cover together. */
+  #committed: BatchRange | undefined;
+  #running: BatchRange | undefined;
+
+  constructor(session: Session, target: BatchTarget, ranges: BatchRanges, restrict: (condition: Template) => Template) {
+    this.#session = session;
+    this.#target = target;
+    this.#ranges = ranges;
+    this.#restrict = restrict;
+  }
+
+  async divide(query: PreparedStatement, parameters: readonly TypedValue[]): Promise<void> {
+    const { process, planRunner, statements } = this.#session;
+    process.progress = 'dividing into batches';
+    planRunner.ignoreTimeLimit();
+    try {
+      await statements.runPrepared(query, parameters, { writer: this.#ranges, more: false, isInternal: true });
+    } catch (error) {
+      throw error instanceof SqlError && error.errno === INTERRUPTED ? this.#withProgress(error) : error;
+    }
+  }
+
+  /** Returns the statements of the first and the last batch. */
+  examples(): readonly string[] {
+    return [...new Set([this.#ranges.first, this.#ranges.last])]
+      .filter((range) => range !== undefined)
+      .map((range) => withLiterals(this.#restrict(rangeCondition(this.#target, range)), this.#session.state.sqlMode));
+  }
+
+  async runAll(): Promise<void> {
+    const { state, env } = this.#session;
+    const warnings = new Diagnostics();
+    await this.#skipDividedIds();
+    try {
+      for await (const range of this.#ranges.read()) {
+        await this.#runOne(range);
+        warnings.addAll(state.diagnostics, state.number('max_error_count'));
+        await yieldNow(env.timers);
+      }
+    } catch (error) {
+      throw error instanceof SqlError ? this.#withProgress(error) : error;
+    } finally {
+      state.diagnostics = warnings;
+    }
+  }
+
+  /** A gateway may have reserved ids below those of existing rows. A later batch would read the rows that got them. */
+  async #skipDividedIds(): Promise<void> {
+    const { table, column, generatesValues } = this.#target;
+    const last = this.#ranges.last?.high.value ?? null;
+    if (!generatesValues || last === null) return;
+    const { ids } = this.#session.planner.catalog;
+    await (column === undefined
+      ? ids.rebase(rowIdKey(table.databaseId, table.id), wholeId(last))
+      : ids.follow(table, wholeId(last)));
+  }
+
+  async #runOne(range: BatchRange): Promise<void> {
+    const { process, statements, planRunner } = this.#session;
+    this.#running = range;
+    process.progress = `batch ${this.#committedBatches + 1} of ${this.#ranges.count}`;
+    const { text, values } = withPlaceholders(this.#restrict(rangeCondition(this.#target, range)));
+    if (this.#prepared?.source.equals(text) !== true) this.#prepared = statements.parsePrepared(text);
+    // Each batch has its own limit on replanning, while the logs report the rows of all batches.
+    const { rowsExamined, bytesExamined } = planRunner;
+    statements.begin();
+    planRunner.rowsExamined = rowsExamined;
+    planRunner.bytesExamined = bytesExamined;
+    const writer = new CapturingWriter();
+    await statements.runPrepared(this.#prepared, values, { writer, more: false });
+    this.#running = undefined;
+    this.#committedBatches++;
+    this.#affectedRows += Number(writer.okResult?.affectedRows ?? 0);
+    this.#committed = { low: (this.#committed ?? range).low, high: range.high };
+  }
+
+  /** Once a batch is committed, the cause's number is not passed on, because clients repeat a statement after a deadlock. */
+  #withProgress(cause: SqlError): SqlError {
+    const { state, server, identity } = this.#session;
+    const conditionOf = (range: BatchRange): string => {
+      const text = withLiterals(rangeCondition(this.#target, range), state.sqlMode);
+      return text.length > MAX_CONDITION_CHARACTERS ? `${takeCodePoints(text, MAX_CONDITION_CHARACTERS)}…` : text;
+    };
+    const committed =
+      this.#committed === undefined
+        ? 'no batch was committed'
+        : `${this.#committedBatches} of ${this.#ranges.count} batches were committed (${conditionOf(this.#committed)}, ${this.#affectedRows} rows affected)`;
+    const outcome = cause.errno === UNKNOWN_OUTCOME ? 'has an unknown outcome' : 'was rolled back';
+    const progress =
+      this.#running === undefined
+        ? committed
+        : `${committed}; batch ${this.#committedBatches + 1} (${conditionOf(this.#running)}) ${outcome}`;
+    if (this.#committed === undefined) return sqlErrors.batchStopped(progress, cause);
+    // A client whose connection was killed or lost does not get the error.
+    server.logger?.warn(
+      { connection: identity.connectionId, table: this.#target.table.name, errno: cause.errno, progress },
+      'a BATCH statement stopped before its last batch',
+    );
+    return cause.errno === INTERRUPTED
+      ? sqlErrors.batchStopped(progress, cause)
+      : sqlErrors.batchFailed(progress, cause);
+  }
+}
