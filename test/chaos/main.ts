@@ -15,7 +15,9 @@ import { SeededRandom } from '../../base/index.ts';
 import { startServer } from '../support/server-process.ts';
 import { isOnTikv } from '../support/tikv.ts';
 import { audit } from './audit.ts';
+import { checked } from './cluster/client.ts';
 import { runCluster } from './cluster/main.ts';
+import { GlobalIndexes } from './global-indexes.ts';
 import { LargeTable, SMALL_CACHES } from './large-table.ts';
 import { createSchema, type Progress, runAlters, runClient } from './transfers.ts';
 
@@ -44,22 +46,29 @@ async function main(): Promise<number> {
   let server = await startServer(options);
   await createSchema(server.url);
   await large?.create(server.url);
+  const globalIndexes = new GlobalIndexes(seed);
+  await checked(server.url, (query) => globalIndexes.create(query));
   let slowestStartMs = 0;
   for (let round = 1; round <= rounds; round++) {
     const { url } = server;
     const clients = Array.from({ length: Number(flags.clients) }, () => runClient(url, random.fork(), progress));
     const everyone = Promise.all([...clients, runAlters(url, random.fork()), large?.update(url, random.fork())]);
+    const members = globalIndexes.run([url], random.fork(), everyone);
     await Promise.race([
       everyone,
       delay(MIN_LIFE_MS + random.below(large === undefined ? MAX_LIFE_MS : MAX_LARGE_LIFE_MS)),
     ]);
     await server.kill();
     await everyone;
+    await members;
     const startedAt = performance.now();
     server = await startServer(options);
     slowestStartMs = Math.max(slowestStartMs, performance.now() - startedAt);
     const problems = await audit(server.url, progress.acknowledged);
     problems.push(...((await large?.audit(server.url)) ?? []));
+    await checked(server.url, (query) => globalIndexes.verify(query)).catch((error: unknown) =>
+      problems.push(String(error)),
+    );
     if (problems.length > 0) {
       console.log(`round ${round} of seed ${seed}, data kept in ${dataDirectory}:`);
       for (const problem of problems) console.log(`  ${problem}`);
@@ -75,6 +84,7 @@ async function main(): Promise<number> {
   console.log(
     `${progress.acknowledged.size} acknowledged transfers, ${progress.deadlocks} deadlocks, slowest restart ${slowestStartMs.toFixed(0)} ms`,
   );
+  console.log(`${globalIndexes.schemaChanges} changes of the table with global indexes`);
   if (large !== undefined) console.log(`${large.commits} large commits`);
   console.log(`${rounds} passed, 0 failed`);
   return 0;

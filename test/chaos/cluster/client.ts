@@ -15,6 +15,8 @@ export type Outcome = 'committed' | 'aborted' | 'unknown';
 const STATEMENT_LIMIT_MS = isOnTikv ? 30_000 : 10_000;
 const CONNECT_LIMIT_MS = STATEMENT_LIMIT_MS;
 const RECONNECT_PAUSE_MS = 100;
+const CHECK_LIMIT_MS = 60_000;
+const CHECK_PAUSE_MS = 200;
 /** Error 1180: the server itself does not know the outcome of the commit. */
 const ERROR_DURING_COMMIT = 1180;
 
@@ -102,4 +104,18 @@ export type Query = (sql: string, values?: readonly (string | number)[]) => Prom
 /** The database returned an impossible result. */
 export class WrongResult extends Error {
   override readonly name = 'WrongResult';
+}
+
+/** Runs a check on a gateway until it gets through: right after faults single statements may still fail. */
+export async function checked(url: string, check: (query: Query) => Promise<void>): Promise<void> {
+  const client = new ChaosClient(url);
+  const endMs = performance.now() + CHECK_LIMIT_MS;
+  try {
+    while ((await client.transaction('BEGIN', check)) !== 'committed') {
+      if (performance.now() > endMs) throw new WrongResult(`a check cannot be carried out: ${client.lastError}`);
+      await delay(CHECK_PAUSE_MS);
+    }
+  } finally {
+    client.close();
+  }
 }

@@ -20,7 +20,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../../base/index.ts';
 import { AttachedReplica } from '../../ecosystem/replica/attached-replica.ts';
@@ -31,9 +30,10 @@ import { makeAccount, urlOf } from '../../support/make-account.ts';
 import { Networks } from '../../support/networks.ts';
 import { isOnTikv, SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
 import { audit } from '../audit.ts';
+import { GlobalIndexes } from '../global-indexes.ts';
 import { createSchema } from '../transfers.ts';
 import { Bank } from './bank.ts';
-import { ChaosClient, type Query, WrongResult } from './client.ts';
+import { checked, WrongResult } from './client.ts';
 import { Copies } from './copies.ts';
 import { auditIndex } from './definitions.ts';
 import { backUp, describeFaults, inflict, planFaults, type Tools, undoAll } from './faults.ts';
@@ -54,9 +54,6 @@ const STORMS: Readonly<Record<string, string>> = {
   SHOAL_PD_MAX_MERGE_REGION_MB: '1',
   SHOAL_PD_SPLIT_MERGE_INTERVAL_S: '4',
 };
-const CHECK_LIMIT_MS = 60_000;
-const CHECK_PAUSE_MS = 200;
-
 interface Settings {
   readonly rounds: number;
   readonly seed: number;
@@ -107,20 +104,6 @@ function settingsOf(argv: readonly string[]): Settings {
   };
 }
 
-/** Runs a check on a gateway until it gets through: right after faults single statements may still fail. */
-async function checked(url: string, check: (query: Query) => Promise<void>): Promise<void> {
-  const client = new ChaosClient(url);
-  const endMs = performance.now() + CHECK_LIMIT_MS;
-  try {
-    while ((await client.transaction('BEGIN', check)) !== 'committed') {
-      if (performance.now() > endMs) throw new WrongResult(`a check cannot be carried out: ${client.lastError}`);
-      await delay(CHECK_PAUSE_MS);
-    }
-  } finally {
-    client.close();
-  }
-}
-
 async function runRounds(tools: Tools, settings: Settings, timestamps: TimestampWatch): Promise<void> {
   const { cluster, networks } = tools;
   const random = new SeededRandom(settings.seed);
@@ -134,6 +117,8 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
   const copies = settings.columnars === 0 ? undefined : new Copies();
   if (copies !== undefined) await checked(url, (query) => copies.create(query));
   const bank = new Bank(copies);
+  const globalIndexes = new GlobalIndexes(settings.seed);
+  await checked(url, (query) => globalIndexes.create(query));
   const recoveries: number[] = [];
   for (let round = 1; round <= settings.rounds; round++) {
     const lists = new Lists(round);
@@ -154,12 +139,19 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
       inflicted.push(
         inflictPartialFault(partial, tools, random.fork(), (except) => run.untilWrites(`despite ${described}`, except)),
       );
+    const members = globalIndexes.run(
+      cluster.gateways.map((gateway) => urlOf(gateway)),
+      random.fork(),
+      Promise.all(inflicted),
+    );
     const recoveryMs = await run.run(settings.clients, inflicted).catch((error: unknown) => {
       console.log(`round ${round}: ${described}; what clients were told last:\n${run.lastErrors.join('\n')}`);
       throw error;
     });
     recoveries.push(recoveryMs);
     timestamps.check();
+    await members;
+    await checked(url, (query) => globalIndexes.verify(query));
     if (copies !== undefined) await checked(url, (query) => copies.compare(query));
     try {
       await checked(url, (query) => lists.verify(query));
@@ -175,6 +167,7 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
         `transactions, index ${run.definition ?? 'left alone'}, ${regions} regions, writes again after ${recoveryMs.toFixed(0)} ms${errors === '' ? '' : `; errors ${errors}`}`,
     );
   }
+  console.log(`${globalIndexes.schemaChanges} changes of the table with global indexes`);
   recoveries.sort((a, b) => a - b);
   console.log(
     `${bank.acknowledged.size} acknowledged transfers, ${bank.unknown.size} of unknown outcome, ${bank.reads} sums, ${timestamps.count} timestamps${copies === undefined ? '' : `, ${copies.comparisons} reads of rows and columns`}; ` +

@@ -5,6 +5,7 @@ import { withVectorsAsBlobs } from '../../support/vectors.ts';
 import { compare, type Portrait } from '../dumps/portrait.ts';
 import { connect } from '../replica/attached-replica.ts';
 import { checkIndexes, contentQueries, readContents } from './contents.ts';
+import { withoutGlobalIndexes } from './global-indexes.ts';
 import { type SourceKind, Workload } from './workload.ts';
 
 export interface Replica {
@@ -82,8 +83,10 @@ export class Round {
       const expected = this.#expected.get(workload);
       if (expected === undefined) throw new Error('the source could not be read');
       const shown =
-        kind === 'Shoal' ? expected : new Map([...expected].map(([sql, text]) => [sql, withVectorsAsBlobs(text)]));
-      compare(shown, await readContents(connection, expected.keys()));
+        kind === 'Shoal'
+          ? expected
+          : new Map([...withoutGlobalIndexes(expected)].map(([sql, text]) => [sql, withVectorsAsBlobs(text)]));
+      compare(shown, await readContents(connection, shown.keys()));
       if (kind === 'Shoal') await checkIndexes(connection, database);
     });
   }

@@ -5,6 +5,7 @@ import { Choices } from '../../fuzz/choices.ts';
 import { drawCollation, setStatement } from '../../fuzz/conditions.ts';
 import { connect } from '../replica/attached-replica.ts';
 import { attempt } from '../replica/random-changes.ts';
+import { globalIndexStatements } from './global-indexes.ts';
 import { drawRowChanges, intoValues, linkRows } from './row-changes.ts';
 import { RandomSchema, type Step } from './schema.ts';
 import { drawSchemaChange } from './schema-changes.ts';
@@ -68,6 +69,7 @@ export class Workload {
           ...[...tables, ...tables].map((table) => `INSERT IGNORE ${intoValues(schema, table, FIRST_ROWS / 2)}`),
           ...references.map(({ table, column }) => linkRows(schema, table, column)),
         ]);
+        await this.#useGlobalIndexes(connection, 'begin');
         await this.#change(connection, STEPS_BEFORE_SNAPSHOT);
         await this.#runVectors(connection, drawVectorTable);
       },
@@ -78,12 +80,21 @@ export class Workload {
   finish(port: number): Promise<void> {
     return this.#inSession(port, [], async (connection) => {
       await this.#runVectors(connection, drawVectorChanges);
+      await this.#useGlobalIndexes(connection, 'finish');
       await this.#change(connection, STEPS_AFTER_SNAPSHOT);
     });
   }
 
   async #runVectors(connection: Connection, draw: (choices: Choices) => readonly string[]): Promise<void> {
     if (this.#source === 'Shoal' && this.seed % 2 === 0) await this.#run(connection, draw(new Choices(this.seed)));
+  }
+
+  async #useGlobalIndexes(connection: Connection, part: 'begin' | 'finish'): Promise<void> {
+    if (this.#source !== 'Shoal' || this.seed % 3 !== 0) return;
+    for (const sql of globalIndexStatements(this.schema.database, this.seed, part)) {
+      await connection.query(sql);
+      this.accepted.push(sql);
+    }
   }
 
   async #inSession(

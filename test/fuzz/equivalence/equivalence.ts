@@ -7,7 +7,7 @@
 import { type Answer, rowText } from '../answers.ts';
 import { Choices } from '../choices.ts';
 import { drawCollation, drawConditions, drawName, setStatement, systemZoneOf } from '../conditions.ts';
-import { type Piece, print, shrink } from '../piece.ts';
+import { type Piece, piece, print, shrink } from '../piece.ts';
 import type { Table } from '../tables.ts';
 import { drawDefinition, drawTable, insertRows, isTimestamp, type Layout, type LogicalTable } from './schema.ts';
 import type { Variant, Variants } from './variants.ts';
@@ -61,6 +61,7 @@ export class Equivalence {
       // Once the tables differ, so would all further results.
       if (statement.table !== undefined && !(await this.#compareTable(variant, statement.table, statement.sql))) break;
     }
+    for (const table of tables) await this.#compareBatches(table, workload, choices);
     for (const { name } of tables) await this.#require(this.#twins[0], `ADMIN CHECK TABLE ${name}`);
     if (round % ROUNDS_PER_VECTOR_TABLE === 1) await this.#compareVectors(choices);
   }
@@ -82,6 +83,28 @@ export class Equivalence {
       await this.#require(variant, 'COMMIT');
     }
     for (const twin of searchers) await this.#require(twin, "SET tidb_isolation_read_engines = 'tikv'");
+  }
+
+  /** Runs a change whole in the reference, and with BATCH on each suitable column in a variant. */
+  async #compareBatches(table: Table, workload: Workload, choices: Choices): Promise<void> {
+    const suitable = table.columns.filter(
+      ({ type }, i) => i !== 1 && !/TEXT|BLOB|JSON|VECTOR|^(ENUM|SET|BIT)/.test(type),
+    );
+    for (const { name } of suitable) {
+      const variant = choices.of(this.#twins);
+      await this.#require(variant, `ALTER TABLE ${table.name} ADD KEY (${name})${choices.of(['', ' GLOBAL'])}`);
+      const change = workload.divisibleChange(table);
+      const batched = piece('other', `BATCH ON ${name} LIMIT ${choices.between(1, 6)} `, change);
+      const [expected, found] = await Promise.all([this.#reference.run(change), variant.run(batched)]);
+      this.progress.statements++;
+      if (errorNumber(expected) !== errorNumber(found))
+        return this.#fail(
+          variant,
+          print(batched),
+          `expected ${expected.error ?? 'no error'}, found ${found.error ?? 'no error'}`,
+        );
+      if (!(await this.#compareTable(variant, table, batched))) return;
+    }
   }
 
   async #createDatabases(

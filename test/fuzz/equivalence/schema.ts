@@ -90,10 +90,14 @@ export function drawDefinition(
   const { name, columns, notNull, leading, needsKey } = table;
   const lines = columns.map((column) => `${column.name} ${column.type} ${notNull.has(column) ? 'NOT NULL' : 'NULL'}`);
   const key = [...new Set([leading.name, 'id'])].join(', ');
+  const drawScope = (): string => (hasPartitions && choices.once(2) ? ' GLOBAL' : '');
+  const keyScope = drawScope();
   if (needsKey || (hasIndexes && !isTimestamp(leading) && !choices.once(4)))
-    lines.push(`${notNull.has(leading) ? 'PRIMARY' : 'UNIQUE'} KEY (${key})`);
-  const indexes = choices.some(hasIndexes ? 4 : 0, () => drawIndex(table, choices));
-  const partitioning = hasPartitions ? ` PARTITION BY ${drawPartitioning(leading, choices, zone)}` : '';
+    lines.push(`${notNull.has(leading) ? 'PRIMARY' : 'UNIQUE'} KEY (${key})${keyScope}`);
+  const indexes = choices.some(hasIndexes ? 4 : 0, () => drawIndex(table, choices) + drawScope());
+  // A global key need not contain the partition column.
+  const partitioned = keyScope === '' ? leading : choices.of(columns.slice(0, 4));
+  const partitioning = hasPartitions ? ` PARTITION BY ${drawPartitioning(partitioned, choices, zone)}` : '';
   return {
     create: `CREATE TABLE ${name} (${[...lines, ...indexes.slice(1)].join(', ')}) COLLATE ${table.collation}${partitioning}`,
     later: indexes.slice(0, 1).map((index) => `ALTER TABLE ${name} ADD ${index}`),

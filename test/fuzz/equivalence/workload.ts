@@ -81,6 +81,15 @@ export class Workload {
     return this.#last;
   }
 
+  /** Returns a change that cannot fail, and so has the same result in batches. */
+  divisibleChange(table: Table): Piece {
+    const where = this.#filters.over(scopeColumns(table, 't1'));
+    const number = table.columns[1]?.name ?? '';
+    return this.#choices.once(3)
+      ? sql`DELETE IGNORE FROM ${table.name} t1 WHERE (${where}) AND t1.id % 3 = 0`
+      : sql`UPDATE IGNORE ${table.name} t1 SET ${number} = ${number} DIV 2 + 7 WHERE ${where} OR (t1.id % 2)`;
+  }
+
   #change(): Statement {
     const choices = this.#choices;
     if (!choices.once(3)) return this.#changes.next();
