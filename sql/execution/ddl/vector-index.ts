@@ -16,7 +16,7 @@ import { type DdlContext, findNamed, warnOf } from './ddl-context.ts';
 interface Request {
   readonly type: string;
   readonly parts: readonly ddl.KeyPart[];
-  readonly options: ddl.IndexOptions | undefined;
+  readonly options: Partial<ddl.IndexOptions> | undefined;
 }
 
 /** The values of MariaDB's option DISTANCE. */
