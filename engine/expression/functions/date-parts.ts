@@ -3,6 +3,7 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import {
   DateTime,
+  daysInMonth,
   MICROS_PER_HOUR,
   MICROS_PER_MINUTE,
   MICROS_PER_SECOND,
@@ -358,8 +359,7 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
   ),
   datePart('last_day', dateType(), (value) => {
     if (value.month === 0) return null;
-    const first = DateTime.of(value.year, value.month, 1);
-    return first.plusMonths(1)?.plus(-1, 0) ?? null;
+    return DateTime.of(value.year, value.month, daysInMonth(value.year, value.month));
   }),
   withWeekMode(week),
   scalar({
