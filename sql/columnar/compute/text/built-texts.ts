@@ -31,6 +31,9 @@ export function isBuildable(context: TermContext, expression: Expression): boole
 /** Returns code for the value of an expression in `form`. Strings need a list that can look up their bytes. */
 export function builtValue(context: TermContext, expression: Expression, form: Form): string | undefined {
   if (expression.kind !== 'call') return undefined;
+  const truth = form.kind === 'int' ? builtTruth(context, expression) : undefined;
+  if (truth !== undefined)
+    return withValues(context.writer, [truth], (x) => `${x} === ${MISSING} ? ${x} : +(${x} === ${TRUE})`);
   const compiler = new TextCompiler(context, expression);
   if (form.kind !== 'id') return compiler.number(expression);
   const { values } = form;
