@@ -132,3 +132,10 @@ test('a subquery that computes with an aggregate is grouped only for the keys th
   await client.query('set tidb_isolation_read_engines = default');
   assert.match(String(row?.['EXPLAIN']), /Group aggregate: avg.*actual time=\S+ rows=1 /);
 });
+
+test('the optional side of an outer join is aggregated first, unless an aggregate counts the rows without a match', async () => {
+  const query = (aggregates: string): string =>
+    `select name, ${aggregates} from buyer b left join sale s on s.buyer = b.id group by b.id, name`;
+  assert.match(await planOf(query('count(s.id), sum(amount), avg(amount), min(day)')), /partial count/);
+  assert.doesNotMatch(await planOf(query('count(*)')), /partial count/);
+});

@@ -16,10 +16,11 @@ import {
   uidsOf,
 } from '../../plan/expressions.ts';
 import type { AggregateCall, Aggregation, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
+import { isNullWhenNull } from '../../plan/null-rejection.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
-import type { OptimizerContext } from '../optimizer-context.ts';
+import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
 
 /** With fewer rows, a second aggregation costs more to compile than it saves. */
 const MIN_ROWS = 5000;
@@ -68,6 +69,11 @@ function isComputedIn(own: ReadonlySet<number>, { descriptor }: AggregateCall): 
   return descriptor.args.every((arg) => coveredBy(arg, own));
 }
 
+/** Returns whether the aggregate skips the rows that an outer join has filled with NULL, or is not computed below it. */
+function ignoresMissingRows(own: ReadonlySet<number>, call: AggregateCall): boolean {
+  return !isComputedIn(own, call) || call.descriptor.args.some((arg) => isNullWhenNull(arg, own));
+}
+
 /** `above` are the expressions above `plan`, apart from the aggregates. */
 function pushdownTargets(
   plan: LogicalPlan,
@@ -76,8 +82,10 @@ function pushdownTargets(
 ): PushdownTarget[] {
   if (plan.kind !== 'join' || (plan.type !== 'inner' && plan.type !== 'left')) return [];
   const needed = [...above, ...plan.conditions];
-  return (plan.type === 'inner' ? [plan.left, plan.right] : [plan.left]).flatMap((input) => {
+  return [plan.left, plan.right].flatMap((input) => {
     const own = uidsOf(input.columns);
+    if (plan.type === 'left' && input === plan.right && !calls.every((call) => ignoresMissingRows(own, call)))
+      return [];
     const others = calls.filter((call) => !isComputedIn(own, call)).map(({ descriptor }) => descriptor);
     if (others.some(({ name, args }) => !IDEMPOTENT.has(name) || args.some((arg) => touches(arg, own)))) return [];
     const read = new Set(needed.flatMap((expression) => [...columnUids(expression)]));
@@ -93,14 +101,18 @@ function pushdownTargets(
 
 function split(plan: Aggregation, { input, keys }: PushdownTarget, context: OptimizerContext): Aggregation {
   const own = uidsOf(input.columns);
-  const columns = keys.map((key): PlanColumn => ({ ...key, uid: context.nextUid() }));
+  const columns = keys.map((key) => newColumn(columnOf(key), context));
   const renamed = new Map(keys.map(({ uid }, i) => [uid, columnOf(columns[i] as PlanColumn)]));
   const partials: AggregateCall[] = [];
   const aggregates = plan.aggregates.map((call): AggregateCall => {
     const halves = isComputedIn(own, call) ? splitAggregate(call.descriptor, context.resolveOptions) : undefined;
     if (halves === undefined) return call;
     const results = halves.partial.map((descriptor) => {
-      const column = { uid: context.nextUid(), type: descriptor.type, name: `partial ${descriptor.name}` };
+      const column = {
+        uid: context.nextUid(),
+        type: { ...descriptor.type, nullable: true },
+        name: `partial ${descriptor.name}`,
+      };
       partials.push({ uid: column.uid, descriptor });
       columns.push(column);
       return columnOf(column);
