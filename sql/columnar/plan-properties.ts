@@ -11,13 +11,6 @@ export function columnOf(expression: Expression | undefined): number | undefined
   return expression?.kind === 'column' ? expression.index : undefined;
 }
 
-/** The estimated number of rows that the plan returns. */
-export function rowsOf(plan: PhysicalPlan): number {
-  // The estimates of these operators do not include the conditions of a scan below them.
-  if (plan.kind === 'project' || plan.kind === 'sort' || plan.kind === 'window') return rowsOf(plan.child);
-  return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
-}
-
 /** Returns the expressions of the plan's top operator, or undefined if only the row engine has that operator. */
 export function expressionsOf(plan: PhysicalPlan): readonly Expression[] | undefined {
   const keysOf = (items: readonly { readonly expression: Expression }[]): Expression[] =>

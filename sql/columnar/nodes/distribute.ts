@@ -5,6 +5,7 @@
 
 import type { Expression } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import { outputRows } from '../../planning/optimizer/physical-cost.ts';
 import { isVolatile } from '../../planning/plan/expressions.ts';
 import {
   mapPhysicalChildren,
@@ -15,7 +16,6 @@ import {
 } from '../../planning/plan/physical-plan.ts';
 import type { PlanOf } from '../compute/pipeline/fusable.ts';
 import { ExchangePlanner, type Fragment, isDeterministic, nodesOf } from '../exchange-planner.ts';
-import { rowsOf } from '../plan-properties.ts';
 import { shardColumnOf } from '../shard.ts';
 
 /** A subplan that gives all its rows to the process that runs it, through the exchanges in it. */
@@ -94,13 +94,19 @@ class NodePlanner extends ExchangePlanner {
   protected broadcast(original: PhysicalPlan): Fragment | undefined {
     const { plan, isRepeatable, cost } = this.gather(original);
     if (!isRepeatable) return undefined;
-    return { plan, original, role: 'input', children: [], cost: cost + rowsOf(original) * (this.#nodes - 1) };
+    return { plan, original, role: 'input', children: [], cost: cost + outputRows(original) * (this.#nodes - 1) };
   }
 
   protected override shuffle(original: PhysicalPlan, key: Expression): Fragment | undefined {
     const source = this.partition(original);
     if (source === undefined || key.type.name === 'bit') return undefined;
-    return { plan: exchange(source, key), original, role: 'input', children: [], cost: source.cost + rowsOf(original) };
+    return {
+      plan: exchange(source, key),
+      original,
+      role: 'input',
+      children: [],
+      cost: source.cost + outputRows(original),
+    };
   }
 
   protected localLimit(plan: PlanOf<'top-n' | 'limit'>): PhysicalPlan | undefined {
@@ -112,7 +118,7 @@ class NodePlanner extends ExchangePlanner {
   }
 
   protected gatherCost({ plan }: Fragment, isPartial: boolean): number {
-    return rowsOf(plan) * (isPartial ? this.#nodes : 1);
+    return outputRows(plan) * (isPartial ? this.#nodes : 1);
   }
 }
 

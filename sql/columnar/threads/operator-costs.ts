@@ -1,7 +1,7 @@
 /** Rough times of the columnar operators in nanoseconds, from which a query decides whether more threads pay. */
 
+import { outputRows } from '../../planning/optimizer/physical-cost.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { rowsOf } from '../plan-properties.ts';
 
 const SCANNED_ROW = 3;
 const SCANNED_TEXT = 10;
@@ -30,23 +30,23 @@ export function scanCost({ columns, conditions }: PhysicalScan, tableRows: numbe
 export function operatorCost(plan: PhysicalPlan): number {
   switch (plan.kind) {
     case 'filter':
-      return rowsOf(plan.child) * COMPUTED_VALUE * plan.conditions.length;
+      return outputRows(plan.child) * COMPUTED_VALUE * plan.conditions.length;
     case 'project':
-      return rowsOf(plan.child) * COMPUTED_VALUE * plan.expressions.filter(({ kind }) => kind === 'call').length;
+      return outputRows(plan.child) * COMPUTED_VALUE * plan.expressions.filter(({ kind }) => kind === 'call').length;
     case 'hash-join':
-      return rowsOf(plan.left) * PROBED_ROW + rowsOf(plan.right) * HASHED_ROW;
+      return outputRows(plan.left) * PROBED_ROW + outputRows(plan.right) * HASHED_ROW;
     case 'aggregate': {
       const distinct = plan.aggregates.filter(({ descriptor }) => descriptor.distinct).length;
       const perRow = GROUPED_ROW + COMPUTED_VALUE * plan.aggregates.length + HASHED_ROW * distinct;
-      return rowsOf(plan.child) * perRow + plan.estimatedRows * NEW_GROUP;
+      return outputRows(plan.child) * perRow + plan.estimatedRows * NEW_GROUP;
     }
     case 'distinct':
-      return rowsOf(plan.child) * GROUPED_ROW + plan.estimatedRows * NEW_GROUP;
+      return outputRows(plan.child) * GROUPED_ROW + plan.estimatedRows * NEW_GROUP;
     case 'top-n':
-      return rowsOf(plan.child) * PROBED_ROW;
+      return outputRows(plan.child) * PROBED_ROW;
     case 'sort':
     case 'window':
-      return rowsOf(plan.child) * SORTED_ROW;
+      return outputRows(plan.child) * SORTED_ROW;
     default:
       return plan.estimatedRows * COMPUTED_VALUE;
   }
@@ -55,5 +55,5 @@ export function operatorCost(plan: PhysicalPlan): number {
 /** Returns the time to pass the plan's rows from one thread to another. */
 export function sendingCost(plan: PhysicalPlan): number {
   const perRow = plan.columns.reduce((sum, { type }) => sum + (type.class === 'string' ? SENT_TEXT : SENT_NUMBER), 0);
-  return rowsOf(plan) * perRow;
+  return outputRows(plan) * perRow;
 }

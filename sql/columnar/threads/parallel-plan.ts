@@ -1,6 +1,7 @@
 /** Plans the exchanges between threads, and decides at which operators threads pay. Costs are elapsed nanoseconds. */
 
 import type { Expression } from '../../../engine/index.ts';
+import { outputRows } from '../../planning/optimizer/physical-cost.ts';
 import {
   type PhysicalExchange,
   type PhysicalPlan,
@@ -10,7 +11,7 @@ import {
 } from '../../planning/plan/physical-plan.ts';
 import type { PlanOf } from '../compute/pipeline/fusable.ts';
 import { ExchangePlanner, type Fragment, isDeterministic, type ParallelPlan } from '../exchange-planner.ts';
-import { expressionsOf, rowsOf } from '../plan-properties.ts';
+import { expressionsOf } from '../plan-properties.ts';
 import { operatorCost, SPLIT_ROW, START, scanCost, sendingCost } from './operator-costs.ts';
 
 /** What the planning needs to know about the data and the running statement. */
@@ -151,7 +152,7 @@ export class ParallelPlanner extends ExchangePlanner {
     // Unless zone maps decide, every thread repeats the scan's filters, and then tests the rows that are left.
     const splitting = isClustered(original, by)
       ? time * STRIPE_ENDS
-      : time * (threads - 1) + rowsOf(original) * SPLIT_ROW * (1 + SKEW / Math.log2(values + 1));
+      : time * (threads - 1) + outputRows(original) * SPLIT_ROW * (1 + SKEW / Math.log2(values + 1));
     return { ...scan, split: { kind: 'key', column: by }, cost: time + splitting };
   }
 }

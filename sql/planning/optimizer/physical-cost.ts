@@ -3,6 +3,7 @@
 import type { Expression } from '../../../engine/index.ts';
 import { memoized } from '../plan/memoize.ts';
 import {
+  type PhysicalHashJoin,
   type PhysicalLimit,
   type PhysicalPlan,
   type PhysicalReader,
@@ -94,10 +95,12 @@ export class PhysicalCosts {
         const probes = outputRows(plan.left);
         const lookups = times(this.of(plan.right), probes);
         // Unique keys are fetched in batches instead of with one scan each.
-        return sumCosts(
-          [this.of(plan.left), readsWholeKeys(plan.right) ? { ...lookups, reads: 1 } : lookups],
-          probes * HASH_PROBE_COST,
-        );
+        const isBatched = readsWholeKeys(plan.right);
+        const joining =
+          probes * (isBatched ? HASH_PROBE_COST : APPLY_ROW_COST) +
+          lookups.rowsRead * HASH_BUILD_COST +
+          plan.estimatedRows * JOIN_OUTPUT_COST;
+        return sumCosts([this.of(plan.left), isBatched ? { ...lookups, reads: 1 } : lookups], joining);
       }
       case 'cte-scan':
         return sumCosts(plan.plan === undefined ? [] : [this.of(plan.plan)]);
@@ -157,7 +160,7 @@ function operatorCost(plan: PhysicalPlan): number {
   const rows = physicalChildren(plan).reduce((all, child) => all + outputRows(child), 0);
   switch (plan.kind) {
     case 'hash-join':
-      return hashJoinCost(outputRows(plan.right), outputRows(plan.left)) + plan.estimatedRows * JOIN_OUTPUT_COST;
+      return hashJoinCost(outputRows(plan.right), probingRows(plan)) + plan.estimatedRows * JOIN_OUTPUT_COST;
     case 'loop-join':
       return outputRows(plan.left) * outputRows(plan.right) * PAIR_COMPARE_COST + plan.estimatedRows * JOIN_OUTPUT_COST;
     case 'aggregate':
@@ -173,6 +176,12 @@ function operatorCost(plan: PhysicalPlan): number {
     default:
       return Math.max(rows, outputRows(plan)) * ROW_EVAL_COST;
   }
+}
+
+/** In the columnar engine, the keys of the build side drop the rows without a match during their scan. */
+function probingRows({ type, left, estimatedRows }: PhysicalHashJoin): number {
+  const isFiltered = (type === 'inner' || type === 'semi') && runsOnColumns(left);
+  return isFiltered ? Math.min(outputRows(left), estimatedRows) : outputRows(left);
 }
 
 function reading(rows: number, rowCost: number): PlanCost {

@@ -40,10 +40,9 @@ const TRANSPARENT: ReadonlySet<string> = new Set([
 
 export function evaluateEarly(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   if (context.locksRows || !hasJoin(plan)) return plan;
-  // Only the first joined rows are computed then.
-  if (plan.kind === 'limit' && estimateRows(plan.child) >= MIN_JOINED_ROWS && earlyStop(plan) !== undefined)
-    return plan;
   const rebuilt = mapChildren(plan, (child) => evaluateEarly(child, context));
+  // A plan that stops early computes only the first joined rows.
+  if (plan.kind === 'limit' && rebuilt !== plan && earlyStop(plan) !== undefined) return plan;
   if (rebuilt.kind === 'apply') return withEarlyJsonTable(rebuilt) ?? rebuilt;
   const computes = rebuilt.kind === 'aggregation' || rebuilt.kind === 'projection' || rebuilt.kind === 'expand';
   return computes ? withEarlyExpressions(rebuilt, context) : rebuilt;
