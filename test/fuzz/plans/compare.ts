@@ -19,7 +19,7 @@ const MAX_PEER_ROWS = 60_000;
 /** Changing rows costs far more than reading them. */
 const MAX_CHANGED_ROWS = 2000;
 const MAX_PEER_MS = 1000;
-const TIMED_OUT = /^3024 /;
+export const TIMED_OUT = /^3024 /;
 export const DATABASE = 'fuzz_plans';
 
 export interface PlanRun {

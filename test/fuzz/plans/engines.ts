@@ -6,10 +6,10 @@
 import { copyAllTables } from '../../sql/support/columns.ts';
 import { type Answer, decoded, differences, type Server } from '../answers.ts';
 import { Choices } from '../choices.ts';
-import { DATABASE, type PlanRun, prepare, succeed } from './compare.ts';
+import { DATABASE, type PlanRun, prepare, succeed, TIMED_OUT } from './compare.ts';
 import { Statements } from './statements.ts';
 
-/** A chosen plan with more than this many times the work of an engine is a finding. */
+/** A chosen plan with more than this many times the work of the other engine, and of an empty columnar query, is a finding. */
 const MAX_RATIO = 4;
 /** A run fails if one in so many queries is a finding. */
 const FAILING_INTERVAL = 50;
@@ -45,12 +45,14 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
     const otherEngine = chosen.isColumnar ? 'tikv' : 'tiflash';
     const other = workOf(await on(otherEngine, analyze));
     if (chosen.isColumnar) onReplicas++;
-    if (chosen.work > MAX_RATIO * other.work) {
+    if (chosen.work > MAX_RATIO * Math.max(other.work, COLUMNAR_QUERY)) {
       found++;
       console.log(`work ${chosen.work} against ${other.work} on ${otherEngine}, query ${i}\n  ${sql}`);
     }
     if (!Number.isFinite(chosen.work + other.work)) continue;
-    const [difference] = differences(await on('tikv,tiflash', sql), await on(otherEngine, sql), isOrdered);
+    const answers = [await on('tikv,tiflash', sql), await on(otherEngine, sql)] as const;
+    if (answers.some(({ error }) => TIMED_OUT.test(error ?? ''))) continue;
+    const [difference] = differences(...answers, isOrdered);
     if (difference === undefined) continue;
     wrong++;
     console.log(
@@ -66,7 +68,7 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
 
 /** Adds up the actual rows and runs of the operators in the output of EXPLAIN ANALYZE. */
 function workOf({ rows, error }: Answer): { readonly work: number; readonly isColumnar: boolean } {
-  if (error?.startsWith('3024 ') === true) return { work: Number.POSITIVE_INFINITY, isColumnar: true };
+  if (TIMED_OUT.test(error ?? '')) return { work: Number.POSITIVE_INFINITY, isColumnar: true };
   if (error !== undefined) throw new Error(`EXPLAIN ANALYZE failed: ${error}`);
   const plan = decoded(rows[0]?.[0] ?? '');
   const isColumnar = plan.includes('Columnar scan');
