@@ -8,6 +8,8 @@ import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts'
 import { scanAll } from '../../../sql/schema/catalog/range-scans.ts';
 import { encodeGateway, gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
 import { GlobalIndexWorkload, KEY_LAYOUTS } from '../../support/global-index-workload.ts';
+import { Stores } from '../../tikv-lite/client/stores.ts';
+import { openGateway, run } from './gateway-over-stores.ts';
 import { openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
 const SMALL = [
@@ -134,3 +136,28 @@ test('GLOBAL creates a local index with a warning until all gateways are upgrade
   const scopes = "SELECT key_name, is_global FROM information_schema.tidb_indexes WHERE table_name = 'u' ORDER BY 1";
   assert.equal(String(await first.query(scopes)), 'v,0,w,1');
 });
+
+for (const isTikvOnly of [false, true]) {
+  test(`stores aggregate the entries of global indexes, and BATCH uses them${isTikvOnly ? ', in the TiKV-only mode' : ''}`, async () => {
+    const stores = await Stores.open({ seed: 7, stores: 1, segmentBytes: 64 << 20, isTikvOnly });
+    const { session } = await openGateway(stores, stores.client(), [
+      'CREATE DATABASE d',
+      'USE d',
+      'SET shoal_coprocessor = ON',
+    ]);
+    const query = async (sql: string): Promise<string> =>
+      String((await stores.world.settle(run(session, sql))).resultRows);
+    for (const key of ['(id)', '(id, p)', '(p) GLOBAL']) {
+      await query(
+        `CREATE TABLE t (id INT, p INT, s VARCHAR(9), v INT, PRIMARY KEY ${key}, UNIQUE (s) GLOBAL, KEY (v) GLOBAL) PARTITION BY HASH (id) PARTITIONS 3`,
+      );
+      await query("INSERT INTO t VALUES (1, 1, 'a', 5), (2, 2, 'B', 5), (3, 3, NULL, 6)");
+      assert.equal(await query('SELECT COUNT(*), MAX(s) FROM t FORCE INDEX (s)'), '3,B');
+      assert.equal(await query('SELECT SUM(v) FROM t FORCE INDEX (v) WHERE v % 2 = 1'), '10');
+      for (const index of ['s', 'v']) assert.equal(await query(`SELECT SUM(id) FROM t FORCE INDEX (${index})`), '6');
+      assert.equal(await query('BATCH ON v LIMIT 1 DELETE FROM t WHERE id > 1'), '2,all succeeded');
+      assert.equal(await query("SELECT * FROM t WHERE s IN ('A', 'b')"), '1,1,a,5');
+      await query('DROP TABLE t');
+    }
+  });
+}
