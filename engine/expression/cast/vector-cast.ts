@@ -12,14 +12,22 @@ type ToVector = (value: NonNullable<Datum>) => Uint8Array;
 /** Matches a control character other than white space. */
 const BINARY_DATA = /[^\t\n\r -\uffff]/;
 
+/** A search converts the same parameter in several expressions, and for each batch of rows. */
+let lastParsed: { readonly text: string; readonly vector: Uint8Array } | undefined;
+const MAX_REMEMBERED_LENGTH = 1 << 19;
+
 function readerOf(from: FieldType): ToVector {
   if (from.vector !== undefined) return (value) => value as Uint8Array;
   return (value) => {
     if (value instanceof Uint8Array && from.geometry === undefined) return vectorOfBytes(value);
     if (from.class === 'json') return parseVector(String(value));
     if (typeof value !== 'string') throw sqlErrors.notAVector(from.geometry?.kind ?? from.name);
+    if (value === lastParsed?.text) return lastParsed.vector;
     // Some drivers send bytes as a character string.
-    return BINARY_DATA.test(value) ? vectorOfBytes(from.charset.encode(value)) : parseVector(value);
+    if (BINARY_DATA.test(value)) return vectorOfBytes(from.charset.encode(value));
+    const vector = parseVector(value);
+    if (value.length <= MAX_REMEMBERED_LENGTH) lastParsed = { text: value, vector };
+    return vector;
   };
 }
 
@@ -27,19 +35,13 @@ function readerOf(from: FieldType): ToVector {
 export function vectorConverter(from: FieldType, to: FieldType): ToVector {
   const read = readerOf(from);
   const dimension = to.vector?.dimension;
-  let last: { readonly text: string; readonly vector: Uint8Array } | undefined;
   return (value) => {
-    // A search converts the same parameter for each batch of rows.
-    if (value === last?.text) return last.vector;
     const vector = read(value);
     if (dimension !== undefined && dimensionOf(vector) !== dimension)
       throw sqlErrors.wrongDimension(dimensionOf(vector), dimension);
-    if (typeof value === 'string' && value.length <= MAX_REMEMBERED_LENGTH) last = { text: value, vector };
     return vector;
   };
 }
-
-const MAX_REMEMBERED_LENGTH = 65_536;
 
 export function isVector({ type }: { readonly type: FieldType }): boolean {
   return type.vector !== undefined;
