@@ -19,6 +19,8 @@ import type { Side } from './side.ts';
 const SIDES = { shoal: startShoal, pgvector: startPgvector };
 const KEPT_BUCKETS = [1000, 100, 5];
 const MIN_RECALL = 0.95;
+/** A server that has just started runs queries for this many times the measured period first. */
+const WARM_UP_FACTOR = 8;
 
 interface Measurement {
   readonly data: string;
@@ -84,7 +86,7 @@ async function* measure(
         if (reached.recall >= MIN_RECALL) break;
       }
       // The first run warms up the caches and the JIT compiler.
-      await cpuPerQuery(side, queries, seconds);
+      await cpuPerQuery(side, queries, buckets === BUCKETS ? WARM_UP_FACTOR * seconds : seconds);
       const cpuMs = await cpuPerQuery(side, queries, seconds);
       yield { data: data.name, side: name, step: `query, ${(100 * buckets) / BUCKETS}% match`, cpuMs, ...reached };
     }

@@ -6,7 +6,7 @@ import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { KeyList } from '../storage/row-keys.ts';
 import type { BlockState } from '../storage/table-view.ts';
 import { type VectorAt, vectorsOf } from '../storage/vector-index/build-index.ts';
-import { type CodeChunk, isSameIndex, type SignChunk } from '../storage/vector-index/index-format.ts';
+import { type CodeChunk, isSameIndex } from '../storage/vector-index/index-format.ts';
 import type { IndexSpace } from '../storage/vector-index/index-space.ts';
 import { positionOfLeast } from '../storage/vector-index/k-means.ts';
 import { centroidDistances, QueryResidual } from '../storage/vector-index/kernels.ts';
@@ -92,9 +92,9 @@ export class BlockSearch {
 
   /** Searches the nearest cluster that has not been visited. There must be one. */
   visitNextCluster(): void {
-    const { space, point } = this.#search;
+    const { space, point, deviations } = this.#search;
     const index = this.#index!;
-    const directory = index.directory();
+    const directory = index.cachedDirectory ?? index.directory();
     this.#distances ??= centroidDistances(directory.centroids, space.width)(point).slice();
     const cluster = positionOfLeast(this.#distances);
     const distance = Math.sqrt(this.#distances[cluster]!);
@@ -103,8 +103,8 @@ export class BlockSearch {
 
     const signs = index.signs(directory, cluster);
     const centroid = directory.centroids.subarray(cluster * space.width, (cluster + 1) * space.width);
-    const residual = new QueryResidual(point, centroid, signs.signs);
-    const near = this.#nearPositions(signs, residual, distance);
+    const residual = new QueryResidual(point, centroid, signs);
+    const near = residual.nearPositions(distance, this.#reach(distance), deviations);
     const passing = near.length === 0 ? near : this.#filter(near.map((position) => signs.rows[position]!));
     if (passing.length === 0) return;
     const codes = index.codes(directory, cluster);
@@ -115,22 +115,6 @@ export class BlockSearch {
   #reach(distance: number): number {
     const { space, candidates, pointLength } = this.#search;
     return space.fromMetric(candidates.radius) + FLOAT_ERROR * (pointLength + distance);
-  }
-
-  /** Returns the rows of a cluster that may be within the radius, judging by their sign bits. */
-  #nearPositions(
-    { squaredLengths, factors, deviations }: SignChunk,
-    residual: QueryResidual,
-    distance: number,
-  ): number[] {
-    const limit = this.#reach(distance) ** 2 - distance ** 2;
-    const spread = this.#search.deviations * distance;
-    const near: number[] = [];
-    for (let position = 0; position < factors.length; position++) {
-      const product = factors[position]! * residual.productWithSigns(position) + spread * deviations[position]!;
-      if (squaredLengths[position]! - 2 * product <= limit) near.push(position);
-    }
-    return near;
   }
 
   #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, residual: QueryResidual): void {

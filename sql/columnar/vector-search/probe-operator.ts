@@ -22,9 +22,11 @@ import { type Candidate, Candidates } from './candidates.ts';
 /** The default of shoal_vector_search_effort, for which the following numbers hold. */
 const DEFAULT_EFFORT = 100;
 /** After the last round with an improvement, a search goes on for this share of the rounds so far, and this many more. */
-const EXTRA_SHARE = 1;
-const EXTRA_ROUNDS = 12;
+const EXTRA_SHARE = 0.8;
+const EXTRA_ROUNDS = 7;
 const DEVIATIONS = 2;
+/** The number of clusters that are visited between two chances to yield. */
+const STEP_CLUSTERS = 256;
 
 /** Returns undefined if the physical table has no replica that can serve the search. */
 type ViewAt = (id: TableId) => ReplicaView | undefined;
@@ -114,7 +116,6 @@ class ProbeOperator implements Operator {
       for (const [at, state] of view.states.entries()) {
         const filter = yield* this.#compiled.openFilter(view, view.blocks[at]!, { evaluation, hold });
         blocks.push(new BlockSearch(search, state, recordPrefix(id), filter));
-        yield;
       }
     }
     return blocks;
@@ -123,7 +124,7 @@ class ProbeOperator implements Operator {
   next(): Batch | null {
     const found = this.#found.splice(0);
     if (found.length === 0) return null;
-    const keys = found.map(({ key }) => Buffer.from(key, 'latin1'));
+    const keys = found.map(({ key }) => key);
     return batchOf(
       [keys, found.map(({ least }) => least), found.map(({ greatest }) => greatest)],
       this.output,
@@ -139,12 +140,13 @@ class ProbeOperator implements Operator {
 
 function* visitClusters(blocks: readonly BlockSearch[], candidates: Candidates, effort: number): Steps<void> {
   const mostClusters = blocks.reduce((most, { clusterCount }) => Math.max(most, clusterCount), 0);
+  let visited = 0;
   for (let round = 1, lastRound = 1; round <= Math.min(lastRound, mostClusters); round++) {
     const { improvements } = candidates;
     for (const block of blocks) {
       if (round > block.clusterCount) continue;
       block.visitNextCluster();
-      yield;
+      if (++visited % STEP_CLUSTERS === 0) yield;
     }
     if (candidates.improvements > improvements || candidates.radius === Number.POSITIVE_INFINITY)
       lastRound = round + Math.ceil(effort * (EXTRA_SHARE * round + EXTRA_ROUNDS));

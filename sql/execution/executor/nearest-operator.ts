@@ -5,7 +5,7 @@
  * index. So the index decides only which rows are read, and never what they contain or how many are returned.
  */
 
-import { type Key, type KeyRange, keyFromBytes, nextKey, type ValueOrPromise } from '../../../base/index.ts';
+import { type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
   compileExpression,
@@ -71,9 +71,7 @@ function nearestOf(batches: readonly Batch[], count: number): { keys: readonly K
   const least = column<number>(1);
   const radius = new Float64Array(column<number>(2)).sort()[count - 1] ?? UNBOUNDED;
   return {
-    keys: column<Uint8Array>(0)
-      .filter((_, i) => least[i]! <= radius)
-      .map((key) => keyFromBytes(key)),
+    keys: column<Key>(0).filter((_, i) => least[i]! <= radius),
     radius,
   };
 }

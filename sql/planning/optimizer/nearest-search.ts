@@ -93,7 +93,7 @@ export function planNearest(
     isForced: isForced(source),
   };
   const output = (name: string, type: FieldType): PlanColumn => ({ uid: optimizer.nextUid(), name, type });
-  const columns = [output('key', fieldTypes.blob()), output('least', DOUBLE), output('greatest', DOUBLE)];
+  const columns = [output('key', fieldTypes.text()), output('least', DOUBLE), output('greatest', DOUBLE)];
   const narrowed = (plan: LogicalPlan): LogicalPlan =>
     plan === source ? { ...source, onlyTested: undefined, candidates } : mapChildren(plan, narrowed);
   return {

@@ -25,7 +25,11 @@ export function* assignPoints(
 
 export function positionOfLeast(values: Float32Array): number {
   let best = 0;
-  for (let i = 1; i < values.length; i++) if (values[i]! < values[best]!) best = i;
+  for (let i = 1, least = values[0]!; i < values.length; i++) {
+    if (values[i]! >= least) continue;
+    least = values[i]!;
+    best = i;
+  }
   return best;
 }
 

@@ -91,6 +91,37 @@
       (local.set $to (i32.add (local.get $to) (i32.const 32)))
       (br_if $groups (i32.lt_u (local.get $signs) (local.get $end)))))
 
+  ;; Selects the rows for which `length - factor * ($slope * sum + $base) - deviation * $spread` is at most $limit.
+  ;; From $at on, there are three arrays of $size bytes with the lengths, factors and deviations, and then the sums.
+  ;; Stores the positions of the rows as floats from $to on, and returns where they end.
+  (func (export "selectNear")
+    (param $at i32) (param $size i32) (param $to i32) (param $slope f32) (param $base f32) (param $spread f32) (param $limit f32)
+    (result i32)
+    (local $end i32) (local $sums i32) (local $position i32) (local $mask i32) (local $v v128)
+    (local.set $end (i32.add (local.get $at) (local.get $size)))
+    (local.set $sums (i32.add (local.get $at) (i32.mul (local.get $size) (i32.const 3))))
+    (loop $rows
+      (local.set $v (f32x4.convert_i32x4_s (v128.load16x4_s (local.get $sums))))
+      (local.set $v (f32x4.add (f32x4.mul (local.get $v) (f32x4.splat (local.get $slope))) (f32x4.splat (local.get $base))))
+      (local.set $v
+        (f32x4.add
+          (f32x4.mul (v128.load (i32.add (local.get $at) (local.get $size))) (local.get $v))
+          (f32x4.mul
+            (v128.load (i32.add (local.get $at) (i32.shl (local.get $size) (i32.const 1))))
+            (f32x4.splat (local.get $spread)))))
+      (local.set $mask
+        (i32x4.bitmask (f32x4.le (f32x4.sub (v128.load (local.get $at)) (local.get $v)) (f32x4.splat (local.get $limit)))))
+      (if (local.get $mask)
+        (then
+          (loop $bits
+            (f32.store (local.get $to) (f32.convert_i32_s (i32.add (local.get $position) (i32.ctz (local.get $mask)))))
+            (local.set $to (i32.add (local.get $to) (i32.const 4)))
+            (br_if $bits (local.tee $mask (i32.and (local.get $mask) (i32.sub (local.get $mask) (i32.const 1))))))))
+      (local.set $position (i32.add (local.get $position) (i32.const 4)))
+      (local.set $sums (i32.add (local.get $sums) (i32.const 8)))
+      (br_if $rows (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 16))) (local.get $end))))
+    (local.get $to))
+
   ;; Returns the squared distance from the vector to the signed bytes at $code, multiplied by $scale.
   (func (export "distanceToCode") (param $size i32) (param $code i32) (param $scale f32) (result f32)
     (local $at i32) (local $v v128) (local $d v128) (local $scales v128) (local $even v128) (local $odd v128)

@@ -40,6 +40,11 @@ export class SegmentIndex {
     return this.#chunk(this.#slots.length - 1, DIRECTORY, this.stored.directory);
   }
 
+  /** The directory, if it is cached. Reading it does not count as a use. */
+  get cachedDirectory(): Directory | undefined {
+    return this.#slots[this.#slots.length - 1]!.value as Directory | undefined;
+  }
+
   signs(directory: Directory, cluster: number): SignChunk {
     return this.#chunk(2 * cluster, SIGN_CHUNK, extentAt(directory, 2 * cluster));
   }
