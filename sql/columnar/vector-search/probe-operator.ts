@@ -24,6 +24,8 @@ const DEFAULT_EFFORT = 100;
 /** After the last round with an improvement, a search goes on for this share of the rounds so far, and this many more. */
 const EXTRA_SHARE = 0.8;
 const EXTRA_ROUNDS = 7;
+/** The nearest rows that pass a filter are spread over more clusters, so such a search goes on for longer. */
+const FILTERED_FACTOR = 1.5;
 const DEVIATIONS = 2;
 /** The number of clusters that are visited between two chances to yield. */
 const STEP_CLUSTERS = 256;
@@ -93,7 +95,7 @@ class ProbeOperator implements Operator {
       deviations: DEVIATIONS * effort ** (1 / 4),
       candidates,
     });
-    yield* visitClusters(blocks, candidates, effort);
+    yield* visitClusters(blocks, candidates, probe.filter.conditions.length > 0 ? FILTERED_FACTOR * effort : effort);
     for (const block of blocks) yield* block.scanUnclustered();
     this.#found = candidates.remaining();
   }
