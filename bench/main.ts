@@ -2,7 +2,7 @@
 
 import { events } from './analytics/events.ts';
 import { runAnalytics } from './analytics/main.ts';
-import { reports } from './analytics/reports/shop.ts';
+import { laterReports, reports } from './analytics/reports/shop.ts';
 import { tpcds } from './analytics/tpcds.ts';
 import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
@@ -54,6 +54,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   growth: runGrowth,
   import: runImport,
   introspection: runIntrospection,
+  'later-reports': (argv) => runAnalytics(laterReports, argv),
   load: runLoad,
   migrate: runMigrate,
   neighbours: runNeighbours,

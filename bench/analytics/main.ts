@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- tpcds | events | reports [--json] [--scale 1] [--rounds 3] [--round-ms 150] [--only 3,17]
+ * `npm run bench -- tpcds | events | reports | later-reports [--json] [--scale 1] [--rounds 3] [--round-ms 150]
  *     [--limit 60] [--threads 1] [--memory-mb 0] [--data-dir DIR] [--server mysql://root@host:port] [--explain]
- *     [--peer duckdb | one-thread | rows]`
+ *     [--peer duckdb | one-thread | rows] [--only 3,17]`
  *
  * Runs a workload's queries on Shoal's columnar replicas and on DuckDB, interleaved, and checks that the answers match.
  * The main result is the geometric mean of the ratios of the median times. `--memory-mb` is the replicas' memory quota.

@@ -6,6 +6,7 @@
 import { RANDOM_MACROS } from '../random-macros.ts';
 import type { Query, Workload } from '../workload.ts';
 import { DIALECT_MACROS, inBothDialects, NOW } from './dialects.ts';
+import { LATER_QUERIES } from './later-queries.ts';
 import { TUNING_QUERIES } from './tuning-queries.ts';
 
 const MACROS: readonly string[] = [
@@ -88,3 +89,4 @@ function shopWith(queries: readonly string[]): Workload {
 }
 
 export const reports: Workload = shopWith(TUNING_QUERIES);
+export const laterReports: Workload = shopWith(LATER_QUERIES);
