@@ -28,7 +28,8 @@ import { hasAllDigits, INT } from './terms/term-code.ts';
 import { sizeOf, type Wide } from './wide/limb-code.ts';
 import type { Extreme } from './zone-map-filter.ts';
 
-type Aggregate = (states: Accumulators, descriptor: AggregateDescriptor) => GroupResult;
+type AggregateResult = GroupResult<ComputedColumn | Generator<void, ComputedColumn>>;
+type Aggregate = (states: Accumulators, descriptor: AggregateDescriptor) => AggregateResult;
 
 const extreme: Aggregate = (states, { name, args }) => extremeOf(states, name, args[0]!);
 
@@ -77,7 +78,7 @@ export class Groups {
   /** The accumulators and the set of each list of DISTINCT arguments. The empty list stands for all rows. */
   readonly #states = new ByExpressions();
   /** The dependent keys, followed by the aggregates. Undefined until a loop has been generated. */
-  #results: readonly GroupResult[] | undefined;
+  #results: readonly AggregateResult[] | undefined;
   readonly #scope = newScope();
 
   constructor(plan: PhysicalAggregate, evaluation: EvaluationContext, memory: MemoryTracker) {

@@ -15,8 +15,8 @@ import type { KeyColumn, KeyTable } from './key-table.ts';
 export const GROUP_NUMBER: ColumnShape = { form: { kind: 'int' }, nullable: false, least: 0, greatest: 2 ** 30 };
 
 /** Computes an aggregate's column once all rows have been added, in steps if that can take long. */
-export interface GroupResult {
-  (): ComputedColumn | Generator<void, ComputedColumn>;
+export interface GroupResult<Result = ComputedColumn> {
+  (): Result;
   /** For MIN and MAX of numbers, returns a bound that a value must be beyond to change group 0, or NaN. */
   readonly bound?: () => number;
 }

@@ -11,7 +11,10 @@ import { type Accumulators, GROUP_NUMBER, type GroupedRow, type GroupResult, unl
 /** Joining offers to yield after this many values. */
 const SLICE_ROWS = 16_384;
 
-export function concatenationOf(states: Accumulators, descriptor: AggregateDescriptor): GroupResult {
+export function concatenationOf(
+  states: Accumulators,
+  descriptor: AggregateDescriptor,
+): GroupResult<Generator<void, ComputedColumn>> {
   const { writer, terms, memory, operands, group = '0' } = states.row;
   const expressions = [...descriptor.args, ...concatOrderOf(descriptor).map(({ expression }) => expression)];
   const values = expressions.map((each) => operands.get('concatenated', [each], () => terms.value(each)));
