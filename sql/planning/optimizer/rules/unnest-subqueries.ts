@@ -35,6 +35,8 @@ import { pushDownPredicates } from './predicate-pushdown.ts';
 
 /** Joins could not save the time that it takes to plan them if all runs together cost less than this. */
 const MIN_REPEATED_COST = 500;
+/** The same for a LIMIT over index lookups, whose join cannot batch those lookups and has to sort. */
+const MIN_TOP_N_COST = 10_000;
 /** A nested subquery is planned for both forms of the one around it, so the attempts are limited. */
 const MAX_ATTEMPTS = 64;
 /** An estimate of very few outer rows is often too low, and each further row would cost a scan of a replica. */
@@ -90,13 +92,13 @@ class Unnester {
   #cheaperJoins(plan: Apply, filters: readonly Expression[], share: ReadShare): LogicalPlan | undefined {
     const asking = Math.max(1, estimateRows(plan.left) * share());
     const repeatedCost = this.#repeatedCost(plan, asking);
-    if (repeatedCost < MIN_REPEATED_COST) return undefined;
+    if (repeatedCost < MIN_REPEATED_COST || (repeatedCost < MIN_TOP_N_COST && isIndexedLimit(plan.right)))
+      return undefined;
     this.#attempts++;
     const unnested = subqueryJoins(plan, this.#useOf(plan, filters), this.#context);
     if (unnested === undefined) return undefined;
     // A statement locks what it reads, so it does not give up lookups for a scan.
-    const needsLookups =
-      this.#context.locksRows && sourcesOf(plan.right).every((source) => isNarrowed(choosePath(source)));
+    const needsLookups = this.#context.locksRows && readsByIndex(plan.right);
     let [rows, cost] = [unnested.outerRows, 0];
     for (const { type, right, conditions } of unnested.joins) {
       const inner = this.visit(pushDownPredicates(right), ALL_ROWS);
@@ -134,6 +136,14 @@ class Unnester {
     this.#conditionUids ??= readOnlyAsConditions(this.#root);
     return this.#conditionUids.has(mark) ? 'condition' : 'value';
   }
+}
+
+function readsByIndex(plan: LogicalPlan): boolean {
+  return sourcesOf(plan).every((source) => isNarrowed(choosePath(source)));
+}
+
+function isIndexedLimit(plan: LogicalPlan): boolean {
+  return plan.kind === 'projection' ? isIndexedLimit(plan.child) : plan.kind === 'limit' && readsByIndex(plan);
 }
 
 function mayBecomeJoin(plan: Apply): boolean {
