@@ -16,6 +16,11 @@ export const FORMAT = 1;
 export const ENCRYPTED_FORMAT = 2;
 /** The format version of the plan and the manifest of a partial backup, which earlier versions must not restore. */
 export const PARTIAL_FORMAT = 3;
+/**
+ * The format version of the plan and the manifest of a whole or partial backup with global indexes or vectors, which
+ * versions before 0.13.0 would misread.
+ */
+export const EXTENDED_SCHEMA_FORMAT = 4;
 export const MARKER_FILE = 'shoal-backup.json';
 const COPIES = 'copies';
 /** The folder of incremental backups. */
@@ -97,11 +102,11 @@ export function encodeRecord(record: object, indent = 1): Buffer {
   return Buffer.from(`${text}\n${crc32(text).toString(16).padStart(8, '0')}\n`);
 }
 
-/** Throws BackupError if the file is corrupt or has a format version other than FORMAT and `otherFormat`. */
+/** Throws BackupError if the file is corrupt or has a format version other than FORMAT and `otherFormats`. */
 export function decodeRecord<T extends { readonly format: number }>(
   bytes: Buffer,
   name: string,
-  otherFormat = FORMAT,
+  ...otherFormats: readonly number[]
 ): T {
   const text = bytes.toString();
   const [end = '', checksum] = CHECKSUM.exec(text) ?? [];
@@ -109,8 +114,8 @@ export function decodeRecord<T extends { readonly format: number }>(
   if (checksum === undefined || Number.parseInt(checksum, 16) !== crc32(json))
     throw new BackupError(`${name} is damaged: use another backup`);
   const record = JSON.parse(json) as T;
-  if (record.format !== FORMAT && record.format !== otherFormat) {
-    const found = `${name} has format ${record.format}, and this version of Shoal reads ${FORMAT}`;
+  if (record.format !== FORMAT && !otherFormats.includes(record.format)) {
+    const found = `${name} has format ${record.format}, and this version of Shoal reads ${[FORMAT, ...otherFormats].join(', ')}`;
     throw new BackupError(`${found}: use the version that made the backup, or a later one`);
   }
   return record;
@@ -121,7 +126,7 @@ export async function readRecord<T extends { readonly format: number }>(
   name: string,
 ): Promise<T | undefined> {
   const bytes = await target.get(name);
-  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_FORMAT);
+  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_FORMAT, EXTENDED_SCHEMA_FORMAT);
 }
 
 /**

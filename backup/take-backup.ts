@@ -17,6 +17,7 @@ import {
   type Timers,
   type Ts,
 } from '../base/index.ts';
+import { isGlobalIndex } from '../engine/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BinaryLog,
@@ -25,6 +26,7 @@ import {
   decodeBinlogStart,
   MAX_SKEW_MS,
   rangesOfObjects,
+  tablesOfObjects,
 } from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
@@ -34,6 +36,7 @@ import {
   type BackupPlan,
   type CopiedFile,
   copiesIn,
+  EXTENDED_SCHEMA_FORMAT,
   encodeRecord,
   FORMAT,
   folderOf,
@@ -132,6 +135,14 @@ async function contentsOf(storage: Storage, ts: Ts, scope: Scope): Promise<reado
   return ranges;
 }
 
+/** Returns the oldest format whose readers understand the tables. A vector index always has a vector column. */
+async function formatOf(storage: Storage, ts: Ts, scope: Scope): Promise<number> {
+  for (const { columns, indexes } of await tablesOfObjects(storage.snapshot(ts), scope))
+    if (indexes.some(isGlobalIndex) || columns.some(({ type }) => type.vector !== undefined))
+      return EXTENDED_SCHEMA_FORMAT;
+  return scope === undefined ? FORMAT : PARTIAL_FORMAT;
+}
+
 async function newPlan(
   source: CopySource,
   target: BackupTarget,
@@ -145,7 +156,7 @@ async function newPlan(
   const contents = await contentsOf(storage, ts, scope);
   const regions = await cluster.regions({ start: MIN_KEY });
   const plan: BackupPlan = {
-    format: scope === undefined ? FORMAT : PARTIAL_FORMAT,
+    format: await formatOf(storage, ts, scope),
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),

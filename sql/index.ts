@@ -44,7 +44,13 @@ export type {
   SqlSession,
 } from './protocol/mysql/session-port.ts';
 export { hasNoBackslashEscapes } from './protocol/mysql/session-port.ts';
-export { BackedUpSchema, dataRanges, definitionRanges, rangesOfObjects } from './schema/catalog/backed-up-schema.ts';
+export {
+  BackedUpSchema,
+  dataRanges,
+  definitionRanges,
+  rangesOfObjects,
+  tablesOfObjects,
+} from './schema/catalog/backed-up-schema.ts';
 export {
   type BinlogNote,
   type BinlogSettings,

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import {
   FORMAT as BACKUP,
   ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
+  EXTENDED_SCHEMA_FORMAT as EXTENDED_SCHEMA_BACKUP,
   PARTIAL_FORMAT as PARTIAL_BACKUP,
 } from '../../backup/layout.ts';
 import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
@@ -46,6 +47,7 @@ const FORMATS = {
   Backup: BACKUP,
   'Encrypted backup': ENCRYPTED_BACKUP,
   'Partial backup': PARTIAL_BACKUP,
+  'Backup with global indexes or vectors': EXTENDED_SCHEMA_BACKUP,
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
   'Columnar replica files': COLUMNAR_REPLICA_FILES,
   'Table statistics': TABLE_STATISTICS,

@@ -104,6 +104,16 @@ export async function rangesOfObjects(
   return inKeyOrder(ranges);
 }
 
+/** Returns the tables that a backup of the objects contains, or all tables if `objects` is undefined. */
+export async function tablesOfObjects(
+  reader: Reader,
+  objects: readonly ObjectName[] | undefined,
+): Promise<readonly TableInfo[]> {
+  const databases = await readDatabases(reader);
+  const names = objects ?? [...databases.keys()].map((database) => ({ database }));
+  return names.flatMap((name) => select(databases, name)?.tables ?? []);
+}
+
 export class BackedUpSchema {
   /** Schema changes that were in progress are rolled back in these definitions. */
   readonly databases = new Map<string, CatalogDatabase>();
