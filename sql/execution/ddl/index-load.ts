@@ -74,6 +74,8 @@ export interface IndexLoad {
   readonly evaluation: EvaluationContext;
   /** Reports progress. If `position` is given, the rows below that key are in all indexes, and a later load may start there. */
   reached?(rows: number, position?: Key): Promise<void> | undefined;
+  /** Called when the rows of a table or partition do not fit into one window. */
+  onFullWindow?(): void;
 }
 
 /** Returns the number of rows from the key `from` on. Throws 1062 if a unique index has duplicates. */
@@ -173,6 +175,7 @@ class RangeLoader {
       // The caller may fail for another reason before it awaits this.
       isCommitted.catch(reportIfBug);
       const next = rows.rest;
+      if (next !== undefined) this.#load.onFullWindow?.();
       return { range: { start: range.start, end: next ?? range.end }, rows: rows.count, next, isCommitted };
     } catch (error) {
       await bulk.abort();

@@ -5,7 +5,6 @@ import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
 import {
   hasEntryPerRow,
   type IndexInfo,
-  isGlobalIndex,
   isVectorIndex,
   lacksSpatialEntries,
   type SchemaState,
@@ -19,7 +18,7 @@ import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
 import type { OnlineChange, OnlineContext } from './online-job.ts';
 import { needsCopy } from './stored-form.ts';
-import { completeUniqueIndex } from './unique-index-check.ts';
+import { completeUniqueIndex, mayLackEntries } from './unique-index-check.ts';
 
 /** Returns whether the two tables differ only in ordinary secondary indexes and spatial indexes. */
 export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {
@@ -67,9 +66,13 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
       const from = position === undefined ? undefined : keyFromBytes(Buffer.from(position, 'hex'));
       const load = { storage: context.catalog.storage, evaluation };
       const table = during('write-only');
-      const rows = await loadIndexes({ ...load, reached }, table, added, from);
+      let hasSeveralWindows = from !== undefined;
+      const onFullWindow = (): void => {
+        hasSeveralWindows = true;
+      };
+      const rows = await loadIndexes({ ...load, reached, onFullWindow }, table, added, from);
       for (const index of added)
-        if (index.unique && isGlobalIndex(index)) await completeUniqueIndex(load, table, index);
+        if (mayLackEntries(index, { hasSeveralWindows })) await completeUniqueIndex(load, table, index);
       return rows;
     },
     publish: (change) =>

@@ -1,14 +1,25 @@
 /**
- * Completes a unique global index after its backfill, which reads one partition after the other. Until the backfill has
- * seen both of two duplicate rows, a writer of one can delete or overwrite the entry of the other. The index then has
- * fewer entries than the table has rows.
+ * Completes a unique index after its backfill. Until the backfill has seen both of two duplicate rows, a writer of one
+ * can delete or overwrite the entry of the other. The index then has fewer entries than the table has rows.
  */
 
-import { type IndexInfo, indexRange, type TableInfo } from '../../../engine/index.ts';
+import { type IndexInfo, indexRanges, isGlobalIndex, type TableInfo } from '../../../engine/index.ts';
 import type { Scanner, Snapshot } from '../../../tikv-lite/index.ts';
-import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
+import { eachPage, RangesScanner, scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 import { type IndexLoad, writeEntryOf } from './index-load.ts';
+
+/**
+ * Returns false if the backfill has found any duplicates itself, because they were adjacent in one sorted window. Each
+ * partition has its own windows, and they are sorted by whole values, not by prefixes.
+ */
+export function mayLackEntries(
+  index: IndexInfo,
+  { hasSeveralWindows }: { readonly hasSeveralWindows: boolean },
+): boolean {
+  const hasPrefix = index.columns.some(({ prefixLength }) => prefixLength >= 0);
+  return index.unique && (hasSeveralWindows || hasPrefix || isGlobalIndex(index));
+}
 
 /** Adds the missing entries, or throws 1062. Writers cannot add duplicates, so each round leaves fewer of them. */
 export async function completeUniqueIndex(load: IndexLoad, table: TableInfo, index: IndexInfo): Promise<void> {
@@ -24,7 +35,7 @@ export async function completeUniqueIndex(load: IndexLoad, table: TableInfo, ind
     const snapshot = storage.snapshot(await storage.currentTs());
     const release = snapshot.hold();
     try {
-      const entries = await count(snapshot.scan(indexRange(table.id, index.id), {}));
+      const entries = await count(new RangesScanner(snapshot, indexRanges(table, index), {}));
       if (entries >= (await count(scanRecords(snapshot, table, {})))) return;
       await addMissingEntries(load, snapshot, new TableWriter(table), index);
     } finally {

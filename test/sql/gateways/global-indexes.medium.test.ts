@@ -94,6 +94,24 @@ for (const [change, errno] of [
   });
 }
 
+for (const [kind, partitions] of [
+  ['an ordinary', ''],
+  ['a local', 'PARTITION BY HASH (p) PARTITIONS 2'],
+]) {
+  test(`${kind} unique index stays complete if a duplicate in a later window is deleted during the backfill`, async () => {
+    await using gateways = await open([
+      `CREATE TABLE d.t (id INT, p INT, v INT, PRIMARY KEY (id, p)) ${partitions}`,
+      `INSERT INTO d.t VALUES ${Array.from({ length: 2101 }, (_, i) => `(${i}, 1, ${i % 2100})`)}`,
+    ]);
+    const { first, second } = gateways;
+    const release = await stallDuring(gateways, () => first.start('ALTER TABLE d.t ADD UNIQUE (v, p)'));
+    await second.query('DELETE FROM d.t WHERE id = 2100');
+    assert.deepEqual(await release(), []);
+    assert.equal(String(await second.query('SELECT id FROM d.t WHERE v = 0 AND p = 1')), '0');
+    await second.query('ADMIN CHECK TABLE d.t');
+  });
+}
+
 test('a global index shows a transaction its own change of a row that is newer than its snapshot', async () => {
   await using gateways = await open(SMALL);
   const { first, second } = gateways;
