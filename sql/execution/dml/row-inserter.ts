@@ -682,6 +682,8 @@ export class RowInserter {
       handles.add(handle);
       const existing = await writer.readConflict(session, conflict);
       if (existing === undefined) continue;
+      // A global index can find the duplicate in any partition.
+      this.#changer.checkPartition(session, existing.values);
       // If the conflict is on the last unique key, MySQL turns REPLACE into an update, which compares the rows and logs
       // one change.
       const isUpdate = isLast && isWithoutChildren && !this.#changer.triggers.has('DELETE');
@@ -710,6 +712,7 @@ export class RowInserter {
     const { session, records: number } = run;
     const before = await this.#changer.writer.readConflict(session, conflict, session.locks.readsMore);
     if (before === undefined) return;
+    this.#changer.checkPartition(session, before.values);
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];
     if (run.touched === 0)

@@ -125,11 +125,12 @@ export class RowChanger {
    */
   handleOf(session: WriteSession, values: readonly Datum[], rowId: bigint): Handle {
     const handle = this.writer.codec.handle(values, rowId, session.zone);
-    this.#checkPartition(session, values);
+    this.checkPartition(session, values);
     return handle;
   }
 
-  #checkPartition({ zone }: WriteSession, values: readonly Datum[]): void {
+  /** Throws error 1748 if the row is outside the statement's PARTITION clause. */
+  checkPartition({ zone }: WriteSession, values: readonly Datum[]): void {
     if (this.#partitions === undefined) return;
     const leaf = partitionFunction(this.table).leafOf(values, zone);
     if (!this.#partitions.includes(leaf)) throw sqlErrors.rowDoesNotMatchGivenPartitionSet();
@@ -255,7 +256,7 @@ export class RowChanger {
   #replace(session: WriteSession, step: Step & { readonly after: readonly Datum[] }): ValueOrPromise<void> {
     const { row, after: values } = step;
     const handle = this.writer.codec.handleAfter(row.handle, values, session.zone);
-    this.#checkPartition(session, values);
+    this.checkPartition(session, values);
     const after: StoredRow = { handle, values };
     if (!this.foreignKeys.isParentNeeded(session) && !this.foreignKeys.isReferenced(session)) {
       const change = this.writer.claimChange(session, row, after);
