@@ -227,6 +227,8 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
     source.context.needsColumn(column, 'UPDATE');
     const { target, offset } = writtenColumn(source, column);
+    // The hidden row id can only be read.
+    if (offset < 0) throw sqlErrors.nonUpdatableColumn(column.name);
     if (!targets.includes(target)) targets.push(target);
     const info = target.table.columns[offset];
     const isDefault = assignment.value.kind === 'default' && assignment.value.column === undefined;
