@@ -60,10 +60,13 @@ export function batchTarget(
     throw sqlErrors.invalidBatch(`supports only base tables, and '${name.name.name}' is not one`);
   };
   const selection = selectionOf(statement);
-  const joined = selection.from.flatMap(baseTables).map((reference): JoinedTable => {
+  const resolve = (reference: ast.BaseTable): JoinedTable => {
     const { table: name, alias = name.name } = reference;
     return { reference, database: databaseOf(name), alias: alias.name, table: lookUp(name) };
-  });
+  };
+  const joined = selection.from.flatMap(baseTables).map(resolve);
+  if (statement.kind === 'insert' && hasOuterAggregate(selectOf(statement), joined, resolve))
+    throw sqlErrors.invalidBatch('does not support a subquery that aggregates the rows of the outer query');
   const reference = batch.column ?? defaultColumn(joined, batch);
   const [owner, other] = joined.filter((each) => hasColumn(each, reference));
   if (owner === undefined) throw sqlErrors.badField(reference.name.name, 'batch clause');
@@ -132,6 +135,22 @@ function selectOf({ source }: ast.Insert): ast.Select {
   if (distinct || combinesRows || windows.length > 0 || (groupBy ?? having ?? qualify) !== undefined)
     throw sqlErrors.invalidBatch('does not support DISTINCT, GROUP BY, HAVING, aggregates or window functions');
   return select;
+}
+
+/** An aggregate in a subquery belongs to the outer query if all of its columns do, as in `SELECT (SELECT SUM(t.v)) FROM t`. */
+function hasOuterAggregate(
+  { items }: ast.Select,
+  outer: readonly JoinedTable[],
+  resolve: (reference: ast.BaseTable) => JoinedTable,
+): boolean {
+  return items.some((item) => {
+    const inner = nodesOfKind(item, 'table').map(resolve);
+    const isOuter = (column: ast.ColumnReference): boolean =>
+      outer.some((each) => hasColumn(each, column)) && !inner.some((each) => hasColumn(each, column));
+    return nodesOfKind(item, 'aggregate')
+      .map((aggregate) => nodesOfKind(aggregate, 'column'))
+      .some((columns) => columns.length > 0 && columns.every(isOuter));
+  });
 }
 
 function baseTables(reference: ast.TableReference): readonly ast.BaseTable[] {
