@@ -26,7 +26,12 @@ export interface BackedServer extends AsyncDisposable {
 
 type Store = Omit<Awaited<ReturnType<typeof openMemoryStore>>, 'forget' | 'committed' | 'pd'>;
 
-export async function openBackedServer(disk: Disk, uuid: string, given?: Store): Promise<BackedServer> {
+export async function openBackedServer(
+  disk: Disk,
+  uuid: string,
+  given?: Store,
+  featureVersion?: number,
+): Promise<BackedServer> {
   const store = given ?? (await openMemoryStore());
   const { storage, cluster, feed, directory } = store;
   const logger = createLogger({ level: 'silent' });
@@ -63,6 +68,7 @@ export async function openBackedServer(disk: Disk, uuid: string, given?: Store):
     version: '0.1.0',
     systemTimeZone: 'UTC',
     variables: {},
+    featureVersion,
     binlog,
     backups,
     openSourceDecoder: () => assert.fail('no channel is started'),

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { DirectoryTarget } from '../../backup/directory-target.ts';
 import { manifestsIn } from '../../backup/layout.ts';
 import { verifyTarget } from '../../backup/verify.ts';
-import { MemoryDisk } from '../../base/index.ts';
+import { FEATURES, MemoryDisk } from '../../base/index.ts';
 import { type BackedServer, openBackedServer, refusal, run, untilShipped } from './backed-server.ts';
 
 const [ONE, OTHER] = ['11111111-2222-4333-8444-555555555555', '99999999-2222-4333-8444-555555555555'];
@@ -191,4 +191,19 @@ test('global indexes refer to the new partitions of a table that is restored und
   await run(server, `BACKUP DATABASE d TO ${TARGET}`, `RESTORE DATABASE d AS e FROM ${TARGET}`);
   assert.deepEqual(await contents(server, 'e'), await contents(server, 'd'));
   assert.match(await refusal(server, "INSERT INTO e.t2 VALUES (3, 'x', 7)"), /^1062/);
+});
+
+test('RESTORE refuses a VECTOR column while an upgrade is held, and accepts the other tables', async () => {
+  const disk = new MemoryDisk();
+  await using source = await openBackedServer(disk, ONE);
+  await run(source, 'CREATE DATABASE d', 'CREATE TABLE d.t (e VECTOR(2))', 'CREATE TABLE d.plain (e LONGBLOB)');
+  await run(source, "INSERT INTO d.t VALUES ('[1,2]')", `BACKUP DATABASE * TO ${TARGET}`);
+  await using held = await openBackedServer(disk, OTHER, undefined, FEATURES.vectors - 1);
+  for (const objects of ['TABLE d.t', 'DATABASE d'])
+    assert.match(await refusal(held, `RESTORE ${objects} FROM ${TARGET}`), /RESTORE of a VECTOR column/);
+  await run(held, `RESTORE TABLE d.plain FROM ${TARGET}`);
+  assert.deepEqual(await held.rows('SHOW TABLES FROM d'), ['plain']);
+  await using empty = await openBackedServer(disk, OTHER, undefined, FEATURES.vectors - 1);
+  assert.match(await refusal(empty, `RESTORE DATABASE * FROM ${TARGET}`), /RESTORE of a VECTOR column/);
+  assert.deepEqual(await empty.rows("SHOW DATABASES LIKE 'd'"), []);
 });

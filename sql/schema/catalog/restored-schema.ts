@@ -12,7 +12,7 @@ import {
   nextKey,
   prefixRange,
 } from '../../../base/index.ts';
-import { isGlobalIndex, sqlErrors, storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
+import { isGlobalIndex, isVector, sqlErrors, storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { rangeContains } from '../../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../../statement/program-info.ts';
@@ -96,7 +96,7 @@ export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promi
   return catalog.change(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
     await putAll(schema, pairs, await catalog.features.isActive('spatial-entries'));
-    await checkGlobalIndexesSupported(catalog, allTables(schema.databases()));
+    await checkTablesSupported(catalog, allTables(schema.databases()));
     return true;
   });
 }
@@ -147,10 +147,12 @@ function changeEvents(
   });
 }
 
-/** Throws 1235 if some server would take a global index of the tables for a local one. */
-export async function checkGlobalIndexesSupported({ features }: Catalog, tables: readonly TableInfo[]): Promise<void> {
+/** Throws 1235 if some server would take a global index of the tables for a local one, or a vector for any bytes. */
+export async function checkTablesSupported({ features }: Catalog, tables: readonly TableInfo[]): Promise<void> {
   if (tables.some(({ indexes }) => indexes.some(isGlobalIndex)) && !(await features.isActive('global-indexes')))
     throw sqlErrors.notSupportedYet('RESTORE of a global index before all servers are upgraded');
+  if (tables.some(({ columns }) => columns.some(isVector)) && !(await features.isActive('vectors')))
+    throw sqlErrors.notSupportedYet('RESTORE of a VECTOR column before all servers are upgraded');
 }
 
 /** An older gateway would let the entries go stale, so the indexes are backfilled again after its upgrade. */

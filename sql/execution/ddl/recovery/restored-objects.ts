@@ -16,7 +16,7 @@ import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { autoIncrementKey, openCounterKey, rowIdKey, unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
 import type { TableWait } from '../../../schema/catalog/metadata-locks.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
-import { checkGlobalIndexesSupported } from '../../../schema/catalog/restored-schema.ts';
+import { checkTablesSupported } from '../../../schema/catalog/restored-schema.ts';
 import { beginCopy, endCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { withNewRanges } from '../../../schema/partition/new-ranges.ts';
 import { lastUsedId } from '../../../schema/table/resume-ids.ts';
@@ -186,7 +186,7 @@ export class ObjectRestore {
 
   async #putAll(schema: SchemaEdit, backup: BackedUpSchema, items: readonly PlacedItem[]): Promise<Recovery> {
     this.#requireFreeNames(schema.snapshot);
-    await checkGlobalIndexesSupported(
+    await checkTablesSupported(
       this.#context.catalog,
       items.flatMap(({ copies }) => copies),
     );
