@@ -93,6 +93,8 @@ export interface SessionFunctions {
   /** The number of calls of `setLastInsertId`, which shows whether a statement used LAST_INSERT_ID(n). */
   readonly lastInsertIdChanges: number;
   rowCount(): number;
+  /** Returns whether the statement's list of warnings lacks this one and has room for it. */
+  isNewWarning?(warning: SqlWarning): boolean;
   foundRows(): number;
   version(): string;
   userVariable(name: string): TypedValue;

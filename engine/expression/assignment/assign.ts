@@ -28,6 +28,8 @@ export interface AssignmentOptions {
   readonly isHexLiteral?: boolean;
   /** Whether NULL in a NOT NULL column is an error even without strict mode, as in a single-row INSERT … VALUES. */
   readonly refusesNull?: boolean;
+  /** Whether packed floats for a VECTOR raise a note if the session would read them back in another form. */
+  readonly notesPackedFloats?: boolean;
 }
 
 /** Returns the value to store. `row` is the 1-based row number within the statement, for messages. */
@@ -63,7 +65,7 @@ export function convertForStore(
 }
 
 function assignment(from: FieldType, to: FieldType, options: AssignmentOptions): Assignment {
-  if (to.vector !== undefined) return assignVector(from, to);
+  if (to.vector !== undefined) return assignVector(from, to, options.notesPackedFloats === true);
   if (from.vector !== undefined && to.class !== 'bytes') {
     const ofText = assignment(fieldTypes.longtext(), to, options);
     return (value, site) => ofText(vectorText(value as Uint8Array), site);

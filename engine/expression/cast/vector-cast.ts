@@ -43,6 +43,11 @@ export function vectorConverter(from: FieldType, to: FieldType): ToVector {
   };
 }
 
+/** Returns whether `value`, which was converted to `vector`, was a string of packed floats. */
+export function wasPacked(value: NonNullable<Datum>, vector: Uint8Array): boolean {
+  return typeof value === 'string' ? BINARY_DATA.test(value) : value === vector;
+}
+
 export function isVector({ type }: { readonly type: FieldType }): boolean {
   return type.vector !== undefined;
 }

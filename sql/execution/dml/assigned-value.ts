@@ -52,7 +52,7 @@ export function assignedValue(
   const key = `${column.offset}/${typeKey(type, isHexLiteral)}`;
   let assign = assigners.get(key);
   if (assign === undefined) {
-    assign = columnAssigner(type, column, { isHexLiteral, refusesNull });
+    assign = columnAssigner(type, column, { isHexLiteral, refusesNull, notesPackedFloats: true });
     assigners.set(key, assign);
   }
   const subquery = item.kind === 'parameter' && item.isPerRow === true ? item.index : undefined;

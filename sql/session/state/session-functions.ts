@@ -87,6 +87,11 @@ export class SessionFunctionsView implements SessionFunctions {
     this.#state.lastInsertId = value;
   }
 
+  isNewWarning({ message }: { readonly message: string }): boolean {
+    const { warnings } = this.#state.diagnostics;
+    return warnings.length < this.#state.number('max_error_count') && warnings.every((old) => old.message !== message);
+  }
+
   rowCount(): number {
     return this.#state.rowCount;
   }

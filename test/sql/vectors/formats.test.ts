@@ -30,3 +30,38 @@ test('both protocols return text, or packed floats if shoal_vector_format is BIN
     }
   }
 });
+
+test('a statement that stores packed floats raises one note, unless the session reads them back as bytes', async (t) => {
+  const server = await startSqlServer();
+  t.after(() => server.close());
+  const client = await server.connect();
+  const notesOf = async (statement: Promise<unknown>): Promise<number> => {
+    await statement;
+    const warnings = await rowsOf(client, 'SHOW WARNINGS');
+    for (const { Level, Message } of warnings) assert.match(`${Level} ${Message}`, /^Note .*shoal_vector_format/);
+    return warnings.length;
+  };
+  await client.query('CREATE DATABASE d');
+  await client.query('CREATE TABLE d.t (id INT PRIMARY KEY, e VECTOR(1), b BLOB)');
+  const writes = [
+    'REPLACE INTO d.t (id, e) VALUES (1, ?), (2, ?)',
+    'UPDATE d.t SET e = ?, b = ?',
+    'INSERT INTO d.t (id, e) VALUES (1, ?) ON DUPLICATE KEY UPDATE e = ?',
+  ];
+  for (const [format, count] of Object.entries({ BINARY: 0, TEXT: 1 })) {
+    await client.query(`SET shoal_vector_format = ${format}`);
+    for (const sql of writes) {
+      for (const value of ['[1]', ...[2, -0.1].map((element) => Buffer.from(Float32Array.of(element).buffer))]) {
+        const expected = typeof value === 'string' ? 0 : count;
+        assert.equal(await notesOf(client.query(sql, [value, value])), expected, sql);
+        assert.equal(await notesOf(client.execute(sql, [value, value])), expected, sql);
+      }
+    }
+  }
+  for (const sql of [
+    "UPDATE d.t SET e = _binary '[12]'",
+    'UPDATE d.t SET e = e + e',
+    'ALTER TABLE d.t MODIFY b VECTOR(1)',
+  ])
+    assert.equal(await notesOf(client.query(sql)), 0, sql);
+});
