@@ -24,3 +24,9 @@ test('a VECTOR column of version 0.12.0 keeps its bytes until it is converted', 
   await db.run('ALTER TABLE t MODIFY e VECTOR(3)');
   assert.deepEqual(await values(), [Float32Array.of(1, 2, 3), Float32Array.of(4, 5, 6)]);
 });
+
+test('bytes are validated although an earlier row of the INSERT has a value of the vector type', async () => {
+  await using db = await Shoal.create();
+  await db.run('CREATE TABLE t (e VECTOR(1))');
+  await assert.rejects(db.query("INSERT INTO t VALUES (TO_VECTOR('[1]')), (?)", [Float32Array.of(Number.NaN)]), /NaN/);
+});
