@@ -2,7 +2,7 @@
  * `npm run bench -- vectors [--data wordnet|synthetic] [--only shoal|pgvector] [--data-dir PATH] [--seconds 3] [--json]`
  *
  * Compares the server CPU time of a vector index with that of pgvector's HNSW, for the build and for queries over the wire.
- * Each side starts at its default search setting, which is raised until recall@10 reaches 0.95. `--data-dir` keeps the
+ * Each side starts at a low search setting, which is raised until recall@10 reaches 0.95. `--data-dir` keeps the
  * tables, their indexes and the costs of the builds for later runs.
  */
 

@@ -22,7 +22,7 @@ export async function startShoal(dataDirectory: string): Promise<Side> {
   await untilIndexed(run, POLL_MS, BUILD_LIMIT_MS);
   return {
     processId: server.child.pid,
-    setting: { name: 'shoal_vector_search_effort', values: [100, 150, 200, 400, 1000] },
+    setting: { name: 'shoal_vector_search_effort', values: [10, 15, 20, 30, 40, 60, 80, 100, 150, 200, 400, 1000] },
     run,
     load: async ({ rows, dimension, vectorAt }) => {
       await run(`CREATE TABLE item (id INT PRIMARY KEY, bucket INT, embedding VECTOR(${dimension}))`);
