@@ -12,8 +12,11 @@ import { MemoryEngine } from '../tikv-lite/index.ts';
 import { readWithLog } from './snapshot-with-log.ts';
 
 const MAGIC = 'SHOALSNP';
-/** The version of the file format. Format 1 also contained a Raft log. */
-export const FORMAT = 2;
+/**
+ * The version of the file format. Format 1 also contained a Raft log. Format 3 has the layout of format 2, but may hold
+ * vector columns and global indexes, which earlier versions would misread.
+ */
+export const FORMAT = 3;
 const HEADER_BYTES = MAGIC.length + 4;
 const FULL_SCAN = { start: '' as Key };
 /** Level 1 already shrinks the data a lot and is five times as fast as the default. */
