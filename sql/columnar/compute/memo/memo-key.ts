@@ -47,7 +47,7 @@ interface KeyPart {
 export const FEW_KEYS = 4096;
 /** The limits of a table for the values of one column, and for other keys, of which usually fewer occur. */
 const MAX_DENSE_VALUES = 1 << 20;
-const MAX_DENSE_KEYS = 1 << 16;
+const MAX_DENSE_KEYS = 1 << 17;
 const MAX_PARTS = 8;
 const MAX_ID = 2 ** 31 - 1;
 /** The key of NULL among unbounded integers. */
@@ -172,6 +172,8 @@ class PartFinder {
       // The id of a wide number is that of its row.
       return form.values instanceof WidePool ? undefined : exact(idTerm(code, form.values.size));
     }
+    // A TIME is encoded in microseconds, whatever its precision.
+    if (source.type.class === 'time') return exact(divided(term, 10 ** (6 - source.type.scale)));
     const time = divisible(term);
     if (time === undefined || (form.kind === 'date' && period <= DAY_SECONDS) || period === EXACT_TIME)
       return exact(time ?? term);
