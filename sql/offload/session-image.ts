@@ -3,7 +3,7 @@
  * the query restores it.
  */
 
-import { type Datum, type SessionFunctions, sqlErrors, type TypedValue, UTC } from '../../engine/index.ts';
+import { type SessionFunctions, sqlErrors, type TypedValue, UTC } from '../../engine/index.ts';
 import { statementDigestText } from '../session/monitoring/statement-digest.ts';
 import { PlanSettingsPool } from '../session/plan-cache/plan-settings.ts';
 import { SessionState } from '../session/state/session-state.ts';
@@ -16,18 +16,9 @@ import {
   variableDefinitions,
 } from '../session/variables/variable-definition.ts';
 import { GlobalVariables, SessionVariables } from '../session/variables/variable-store.ts';
-import type { SessionImage, TaskResult, VariableValues } from './task.ts';
+import type { SessionImage, TaskResult } from './task.ts';
 
-function changed(read: (definition: VariableDefinition) => Datum): VariableValues {
-  const values: [number, Datum][] = [];
-  for (const definition of variableDefinitions) {
-    const value = read(definition);
-    if (value !== definition.default) values.push([definition.index, value]);
-  }
-  return values;
-}
-
-export function imageOf({ state, functions, server }: RunningSession): SessionImage {
+export function imageOf({ state, functions }: RunningSession): SessionImage {
   return {
     connectionId: functions.connectionId(),
     database: functions.database(),
@@ -39,8 +30,7 @@ export function imageOf({ state, functions, server }: RunningSession): SessionIm
     rowCount: functions.rowCount(),
     foundRows: functions.foundRows(),
     resultCollationId: state.resultCollationId,
-    globals: changed((definition) => server.globals.get(definition)),
-    variables: changed((definition) => state.variables.get(definition)),
+    ...state.variables.changes(),
     userVariables: state.userVariables.values,
   };
 }
@@ -51,7 +41,6 @@ function definitionAt(index: number): VariableDefinition {
 
 export function stateFrom(image: SessionImage, globals: GlobalVariables): SessionState {
   const variables = new SessionVariables(globals, new Map());
-  for (const definition of variableDefinitions) variables.set(definition, definition.default);
   for (const [index, value] of image.variables) variables.set(definitionAt(index), value);
   const systemZone = timeZoneOf(String(globals.get(requireVariable('system_time_zone'))), UTC);
   const sharing = { settings: new PlanSettingsPool(), countFoundRows: false };

@@ -8,6 +8,7 @@ import type { Datum, Expression, SqlWarning, TypedValue } from '../../engine/ind
 import type { DagSelect } from '../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import type { RowFormat } from '../protocol/mysql/session-port.ts';
+import type { VariableValues } from '../session/variables/variable-store.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { PartCall } from './parts.ts';
 
@@ -48,9 +49,6 @@ export interface QueryPart {
   /** The fragment is requested by a node, so the same request may come again from it or from another. */
   readonly isRepeated?: boolean | undefined;
 }
-
-/** The system variables that differ from their defaults, as pairs of index and value. */
-export type VariableValues = readonly (readonly [index: number, value: Datum])[];
 
 /** All session state that a query can read. */
 export interface SessionImage {

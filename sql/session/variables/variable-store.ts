@@ -2,14 +2,27 @@
  * Values of system variables: one array of globals per server, copied into each session when it opens, as MySQL does.
  */
 
+import { defined } from '../../../base/index.ts';
 import { type Datum, sqlErrors } from '../../../engine/index.ts';
 import { findVariable, type VariableDefinition, variableDefinitions } from './variable-definition.ts';
 
 /** Reads a variable that is computed rather than stored (timestamp, server uptime, TLS state …). */
 export type ComputedVariable = () => Datum;
 
+/** Values by the index of their variable. */
+export type VariableValues = ReadonlyMap<number, Datum>;
+
+const DEFAULTS: readonly Datum[] = variableDefinitions.map((definition) => definition.default);
+
+function differences(values: readonly Datum[], base: readonly Datum[]): Map<number, Datum> {
+  const found = new Map<number, Datum>();
+  for (let index = 0; index < values.length; index++)
+    if (values[index] !== base[index]) found.set(index, values[index] ?? null);
+  return found;
+}
+
 export class GlobalVariables {
-  readonly #values: Datum[] = variableDefinitions.map((definition) => definition.default);
+  readonly #values: Datum[] = [...DEFAULTS];
   readonly #fixed: ReadonlyMap<string, Datum>;
   /** By index; most are absent. */
   readonly #computed: ComputedVariable[] = [];
@@ -47,6 +60,15 @@ export class GlobalVariables {
   copy(): Datum[] {
     return [...this.#values];
   }
+
+  /** Returns the current values, including the computed ones. */
+  current(): Datum[] {
+    const values = this.copy();
+    this.#computed.forEach((read, index) => {
+      values[index] = read();
+    });
+    return values;
+  }
 }
 
 export class SessionVariables {
@@ -70,6 +92,14 @@ export class SessionVariables {
     const computed = this.#computed.get(definition.name);
     if (computed !== undefined) return computed();
     return definition.hasSession ? (this.#values[definition.index] ?? null) : this.#globals.get(definition);
+  }
+
+  /** Returns the global values that differ from the defaults, and the session's values that differ from the global ones. */
+  changes(): { readonly globals: VariableValues; readonly variables: VariableValues } {
+    const [globals, own] = [this.#globals.current(), [...this.#values]];
+    for (const [name, read] of this.#computed)
+      own[defined(findVariable(name), 'a computed variable exists').index] = read();
+    return { globals: differences(globals, DEFAULTS), variables: differences(own, globals) };
   }
 
   getByName(name: string): Datum {
