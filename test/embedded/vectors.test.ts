@@ -30,3 +30,10 @@ test('bytes are validated although an earlier row of the INSERT has a value of t
   await db.run('CREATE TABLE t (e VECTOR(1))');
   await assert.rejects(db.query("INSERT INTO t VALUES (TO_VECTOR('[1]')), (?)", [Float32Array.of(Number.NaN)]), /NaN/);
 });
+
+test('EXPLAIN ANALYZE counts the rows of a search that is exact because its table is small', async () => {
+  await using db = await Shoal.create();
+  await db.run("CREATE TABLE t (e VECTOR(1), VECTOR INDEX (e)); INSERT INTO t VALUES ('[1]'), ('[2]')");
+  const { rows } = await db.query("EXPLAIN ANALYZE SELECT e FROM t ORDER BY VEC_L2_DISTANCE(e, '[1]') LIMIT 5");
+  assert.match(String(rows[0]?.['EXPLAIN']), /Sort.*actual time=\S+ rows=2 /);
+});

@@ -47,6 +47,7 @@ function compileProposal({ query, search, radiusSlot, bounds }: NearestSearch): 
   const tableRanges = compileRanges(search.probe.filter);
   return async ({ statement, evaluation, parameters, givenRanges, locks }, count) => {
     givenRanges.delete(radiusSlot);
+    parameters[radiusSlot] = UNBOUNDED;
     if (count > MAX_VECTOR_CANDIDATES || locks !== undefined) return false;
     const view = statement.transaction.splitView?.(tableRanges(evaluation), MAX_VECTOR_CANDIDATES);
     if (view === undefined) return false;
