@@ -10,8 +10,9 @@ import {
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
 import type { PlanOf } from '../compute/pipeline/fusable.ts';
+import { columnsIn } from '../compute/wanted-columns.ts';
 import { ExchangePlanner, type Fragment, isDeterministic, type ParallelPlan } from '../exchange-planner.ts';
-import { expressionsOf } from '../plan-properties.ts';
+import { columnOf, expressionsOf } from '../plan-properties.ts';
 import { operatorCost, SPLIT_ROW, START, scanCost, sendingCost } from './operator-costs.ts';
 
 /** What the planning needs to know about the data and the running statement. */
@@ -22,6 +23,8 @@ export interface PlannerOptions {
   valuesIn(scan: PhysicalScan, column: number): number;
   /** Returns whether the zone maps of a column that can be split assign most blocks to one thread. */
   isClustered(scan: PhysicalScan, column: number): boolean;
+  /** Returns whether a column's values follow the order of the rows, so that a bound on it skips most packs. */
+  followsRowOrder(scan: PhysicalScan, column: number): boolean;
   /** Returns whether the expression can neither warn nor fail, so that several threads may repeat it. */
   isQuiet(expression: Expression): boolean;
   /** Uses threads wherever that is possible, whether it pays or not. */
@@ -30,7 +33,7 @@ export interface PlannerOptions {
 }
 
 /** Threads are used only if they are expected to take at most this share of the time. */
-const MAX_PARALLEL_TIME_RATIO = 0.85;
+const MAX_PARALLEL_TIME_RATIO = 0.75;
 /** A hash of fewer values than this would give the threads unequal shares. */
 const MIN_DISTINCT_VALUES = 256;
 /** Splitting by a column with few values is slower in proportion to this, because its largest values dominate. */
@@ -69,14 +72,29 @@ export class ParallelPlanner extends ExchangePlanner {
     const best = readsAllInput(plan) ? this.parallelize(plan) : undefined;
     // The margin is part of the time, because the alternative may use threads further down.
     const time = (best?.cost ?? Number.POSITIVE_INFINITY) / MAX_PARALLEL_TIME_RATIO;
-    const pays = best !== undefined && (this.#options.isEager || time < serial);
+    const pays = best !== undefined && (this.#options.isEager || (time < serial && !this.#stopsEarly(plan)));
     choice = pays ? { plan: best, time } : { plan: undefined, time: serial };
     this.#choices.set(plan, choice);
     return choice;
   }
 
+  #scanTime(scan: PhysicalScan): number {
+    const { tableRows, followsRowOrder } = this.#options;
+    const skipsPacks = [...columnsIn(scan.conditions)].some((column) => followsRowOrder(scan, column));
+    return scanCost(scan, skipsPacks ? Math.min(outputRows(scan), tableRows(scan)) : tableRows(scan));
+  }
+
+  /** A top-N in the order of the rows reads only the packs at one end of the table. */
+  #stopsEarly(plan: PhysicalPlan): boolean {
+    if (plan.kind !== 'top-n') return false;
+    let [input, column] = [plan.child, columnOf(plan.items[0]?.expression)];
+    for (; column !== undefined && (input.kind === 'project' || input.kind === 'filter'); input = input.child)
+      if (input.kind === 'project') column = columnOf(input.expressions[column]);
+    return input.kind === 'scan' && column !== undefined && this.#options.followsRowOrder(input, column);
+  }
+
   #serialTime(plan: PhysicalPlan): number {
-    if (plan.kind === 'scan' && plan.isColumnar === true) return scanCost(plan, this.#options.tableRows(plan));
+    if (plan.kind === 'scan' && plan.isColumnar === true) return this.#scanTime(plan);
     // The scans below an exchange belong to other nodes.
     if (plan.kind === 'exchange') return 0;
     return physicalChildren(plan).reduce((sum, child) => sum + this.#choose(child).time, operatorCost(plan));
@@ -123,7 +141,7 @@ export class ParallelPlanner extends ExchangePlanner {
 
   /** Every thread repeats a subplan of scans, filters and joins. Any other subplan is computed once beforehand. */
   #replicate(plan: PhysicalPlan): Fragment {
-    const { isQuiet, tableRows } = this.#options;
+    const { isQuiet } = this.#options;
     if (
       !(REPEATED.has(plan.kind) && this.supports(plan) && isDeterministic(plan) && expressionsOf(plan)!.every(isQuiet))
     ) {
@@ -131,7 +149,7 @@ export class ParallelPlanner extends ExchangePlanner {
       return { plan: placeholder(plan), original: plan, role: 'input', children: [], cost };
     }
     const children = physicalChildren(plan).map((child) => this.#replicate(child));
-    const own = plan.kind === 'scan' ? scanCost(plan, tableRows(plan)) : operatorCost(plan);
+    const own = plan.kind === 'scan' ? this.#scanTime(plan) : operatorCost(plan);
     return {
       plan,
       original: plan,
@@ -145,7 +163,7 @@ export class ParallelPlanner extends ExchangePlanner {
     const { threads, tableRows, valuesIn, isClustered } = this.#options;
     const rows = tableRows(original);
     const scan = { plan: original, original, role: 'partitioned', children: [] } as const;
-    const time = scanCost(original, rows) / threads;
+    const time = this.#scanTime(original) / threads;
     if (by === undefined) return { ...scan, split: { kind: 'morsels' }, cost: time };
     const values = valuesIn(original, by);
     if (values < Math.min(MIN_DISTINCT_VALUES, rows) || values === 0) return undefined;

@@ -8,6 +8,7 @@ import type { OperatorProfiler } from '../../execution/executor/instrumented-ope
 import type { HostedStatement } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { columnAt } from '../compute/column-predicates.ts';
 import { raisesNoWarnings } from '../compute/fixed.ts';
 import { Unsupported } from '../compute/form.ts';
 import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
@@ -85,6 +86,10 @@ export class ParallelQuery implements Parallelism {
       tableRows: (scan) => viewOf(scan).blocks.reduce((sum, { length }) => sum + length, 0),
       valuesIn: (scan, column) => valuesIn(scan, column, viewOf(scan)),
       isClustered: (scan, column) => stripesOf(viewOf(scan), columnIdAt(scan, column), threads) !== undefined,
+      followsRowOrder: (scan, at) => {
+        const column = columnAt(scan, at);
+        return column !== undefined && stripesOf(viewOf(scan), column.id, 1) !== undefined;
+      },
       isQuiet: (expression) => raisesNoWarnings(expression, context.evaluation),
       limitOf: (top) => compileLimit(top.count, top.offset)(context),
     });

@@ -1,9 +1,10 @@
-/** Tests which rows the plans for columnar nodes send. */
+/** Tests which rows the plans for columnar nodes send, and which plans use threads. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Expression, fieldTypes } from '../../../engine/index.ts';
 import { distribute } from '../../../sql/columnar/nodes/distribute.ts';
+import { ParallelPlanner } from '../../../sql/columnar/threads/parallel-plan.ts';
 import { type PhysicalPlan, physicalChildren } from '../../../sql/planning/plan/physical-plan.ts';
 
 const type = fieldTypes.bigint();
@@ -31,4 +32,27 @@ test('a large table is not broadcast to keep an aggregation on the nodes', () =>
   const groups = operator('aggregate', 1, 50, { child: join, groupBy: [column(2)], aggregates: [] });
   const plan = operator('project', 1, 50, { child: groups, expressions: [column(0)] });
   assert.deepEqual(rowsSent(distribute({ plan, initial: [], slotCount: 0 }, 3).plan), [50, 100]);
+});
+
+test('a filter or a top-N uses threads only if its column does not let the scan skip packs', () => {
+  const rows = 10_000_000;
+  const planner = new ParallelPlanner({
+    threads: 2,
+    isEager: false,
+    tableRows: () => rows,
+    valuesIn: () => 0,
+    isClustered: () => false,
+    followsRowOrder: (_, at) => at === 0,
+    isQuiet: () => true,
+    limitOf: () => ({ count: 10, offset: 0 }),
+  });
+  const usesThreads = (at: number) => {
+    const filtered = { ...scan(rows), conditions: [column(at)], passingRows: 1000 };
+    return [
+      operator('aggregate', 1, 5, { child: filtered, groupBy: [column(1)], aggregates: [] }),
+      operator('top-n', 2, 10, { child: scan(rows), items: [{ expression: column(at) }], count: { type } }),
+    ].map((plan) => planner.planFor(plan) !== undefined);
+  };
+  assert.deepEqual(usesThreads(0), [false, false]);
+  assert.deepEqual(usesThreads(1), [true, true]);
 });
