@@ -48,9 +48,15 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
     count: number,
     known: KeyCondition | undefined,
   ): PartChoice | undefined => {
-    if (filters.length === 0) return compileChoice(table, chooser, count, known);
-    return (context) =>
-      compileChoice(table, chooser, count, withImpliedRanges(known, filters, table, chooser, context))?.(context);
+    const direct = compileChoice(table, chooser, count, known);
+    if (filters.length === 0) return direct;
+    // The ranges for a partitioning function are moved to valid dates, so only their partitions can be intersected.
+    const combined = chooser.expression?.kind === 'call' ? undefined : known;
+    return (context) => {
+      const condition = withImpliedRanges(combined, filters, table, chooser, context);
+      const [implied, allowed] = [compileChoice(table, chooser, count, condition)?.(context), direct?.(context)];
+      return implied && allowed ? new Set([...implied].filter((at) => allowed.has(at))) : (implied ?? allowed);
+    };
   };
   const outer = choiceOf(partitions, partitioning.partitions.length, access.condition);
   const inner = subpartitions && choiceOf(subpartitions, subpartitionCount(partitioning), access.subcondition);
