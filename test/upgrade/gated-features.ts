@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import type { Feature } from '../../base/feature-versions.ts';
 
 export interface GatedFeature {
   readonly name: string;
+  readonly gate: Feature;
   readonly columns: string;
   /** Matches SHOW CREATE TABLE if the feature is in effect. */
   readonly shown: RegExp;
@@ -13,15 +15,23 @@ export interface GatedFeature {
 }
 
 export const GATED_FEATURES: readonly GatedFeature[] = [
-  { name: 'vectors', columns: 'e VECTOR(3), VECTOR INDEX (e)', shown: /VECTOR INDEX/, refusal: { errno: 1235 } },
+  {
+    name: 'vectors',
+    gate: 'vectors',
+    columns: 'e VECTOR(3), VECTOR INDEX (e)',
+    shown: /VECTOR INDEX/,
+    refusal: { errno: 1235 },
+  },
   {
     name: 'multi-valued indexes',
+    gate: 'multi-valued-indexes',
     columns: 'j JSON, KEY ((CAST(j AS SIGNED ARRAY)))',
     shown: /array/i,
     refusal: { errno: 1235 },
   },
   {
     name: 'AUTO_RANDOM',
+    gate: 'sharded-ids',
     columns: 'id BIGINT AUTO_RANDOM PRIMARY KEY',
     shown: /AUTO_RANDOM/,
     refusal: { warning: /AUTO_RANDOM.*not all gateways support it/ },

@@ -132,7 +132,8 @@ class Upgrade {
       if (member.kind !== 'sql') continue;
       const areAllNew = this.#cluster.gateways.every(({ name }) => this.#replaced.has(name));
       for (const feature of GATED_FEATURES) {
-        const isAllowed = areAllNew || supportedBefore.includes(feature);
+        const isHeldBack = !hasFeature(this.#version.heldVersion ?? NEWEST_FEATURE_VERSION, feature.gate);
+        const isAllowed = (areAllNew && !isHeldBack) || supportedBefore.includes(feature);
         const what = `${member.name} ${isAllowed ? 'allows' : 'refuses'} ${feature.name}`;
         await check(what, () => checkFeature(member.url, feature, isAllowed));
       }
