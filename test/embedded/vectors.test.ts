@@ -37,3 +37,10 @@ test('EXPLAIN ANALYZE counts the rows of a search that is exact because its tabl
   const { rows } = await db.query("EXPLAIN ANALYZE SELECT e FROM t ORDER BY VEC_L2_DISTANCE(e, '[1]') LIMIT 5");
   assert.match(String(rows[0]?.['EXPLAIN']), /Sort.*actual time=\S+ rows=2 /);
 });
+
+test('rows that are older than a NOT NULL vector column keep their zero vector when the schema is loaded again', async () => {
+  await using db = await Shoal.create();
+  await db.run('CREATE TABLE t (id INT); INSERT INTO t VALUES (1); ALTER TABLE t ADD e VECTOR(2) NOT NULL');
+  await using copy = await Shoal.create({ from: await db.snapshot() });
+  assert.deepEqual((await copy.query('SELECT e FROM t')).rows, [{ e: Float32Array.of(0, 0) }]);
+});

@@ -260,10 +260,10 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
       const { declaredTypes, srids, vectors, collated, expressions } = json.shoal;
       const declared = declaredTypes?.[column.id];
       const element = json.shoal.elements?.[column.id];
-      const decoded = decodeColumn(column, expressions?.includes(column.id) === true);
+      const decoded = decodeColumn(column, expressions?.includes(column.id) === true, vectors?.[column.id]);
       return {
         ...decoded,
-        ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id], vectors?.[column.id])),
+        ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id])),
         ...(element === undefined ? {} : { elementType: decodeType(element) }),
         ...(collated?.includes(column.id) === true ? { namesCollation: true } : {}),
       };
@@ -300,9 +300,8 @@ function declaredAs(
   type: FieldType,
   declaredType: string,
   srid: number | undefined,
-  vector: FieldType['vector'],
 ): Pick<ColumnInfo, 'declaredType' | 'type'> {
-  if (declaredType === 'vector') return { declaredType, type: vector === undefined ? type : { ...type, vector } };
+  if (declaredType === 'vector') return { declaredType, type };
   const kind = declaredType === 'geometrycollection' ? 'geomcollection' : declaredType;
   return { declaredType, type: { ...type, geometry: { kind, srid } } };
 }
@@ -331,8 +330,8 @@ function encodeColumn(column: ColumnInfo): ColumnJson {
   };
 }
 
-function decodeColumn(json: ColumnJson, isIndexExpression: boolean): ColumnInfo {
-  const type = decodeType(json.type);
+function decodeColumn(json: ColumnJson, isIndexExpression: boolean, vector: FieldType['vector']): ColumnInfo {
+  const type = vector === undefined ? decodeType(json.type) : { ...decodeType(json.type), vector };
   const originDefault: Datum = datumFromText(json.origin_default, type);
   const base = {
     id: json.id as ColumnId,
