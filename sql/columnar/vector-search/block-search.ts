@@ -23,7 +23,7 @@ export interface Search {
   readonly vector: Uint8Array;
   readonly point: Float32Array;
   readonly pointLength: number;
-  /** A row is passed over if its sign bits put it this many standard deviations beyond the radius. */
+  /** A row is skipped if its estimated distance exceeds the search radius by this many standard deviations. */
   readonly deviations: number;
   readonly candidates: Candidates;
 }
