@@ -32,6 +32,7 @@ import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
 import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
+import { checkRenamedForeignKeyColumns } from './compatibility/foreign-key-columns.ts';
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
@@ -98,6 +99,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   await checkAltered(context, node, before, drafted);
   if (resumed === undefined && !isReplicated) {
     checkAlgorithm(node, before, drafted);
+    checkRenamedForeignKeyColumns(context, database, before, drafted);
     await checkGeneratedFromZeroDates(context, before, drafted);
   }
   const checked = checkedForReplicas(context, database, drafted, before);

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
+import { OPTION } from '../../../binlog/translate/status-variables.ts';
 import {
   binlogSettingsKey,
   decodeBinlogSettings,
@@ -14,6 +15,7 @@ import {
   REPLICA_FORMAT,
 } from '../../../sql/index.ts';
 import { RECOVERY_FORMAT } from '../../../sql/schema/catalog/binlog-records.ts';
+import { eventLines } from './event-lines.ts';
 import { openLoggedServer } from './logged-server.ts';
 
 let server: Awaited<ReturnType<typeof openLoggedServer>>;
@@ -38,6 +40,20 @@ function useFormat(eventFormat: number): Promise<void> {
     transaction.put(binlogSettingsKey, encodeBinlogRecord({ ...settings, eventFormat }));
   });
 }
+
+test('a change that may alter the values of a foreign key column is logged with foreign key checks off', async () => {
+  await server.log(['CREATE TABLE tree (id INT UNIQUE, up INT, n INT, FOREIGN KEY (up) REFERENCES tree (id))']);
+  for (const [action, skipsChecks] of [
+    ['ADD PRIMARY KEY (id)', true],
+    ['MODIFY id INT AUTO_INCREMENT', true],
+    ['MODIFY up INT NOT NULL', true],
+    ['MODIFY up INT NULL', false],
+    ['MODIFY n BIGINT NOT NULL', false],
+  ] as const) {
+    const lines = eventLines(await server.log([`ALTER TABLE tree ${action}`]));
+    assert.equal(lines.join().includes(`options=${OPTION.noForeignKeyChecks}`), skipsChecks, action);
+  }
+});
 
 test('DDL with versioned comments is logged without unmatched comment delimiters', async () => {
   const partitioned = 'CREATE TABLE p (id INT) /*!50100 PARTITION BY HASH (id) */';

@@ -14,6 +14,7 @@ import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from
 import { withReferencedColumns } from '../foreign-key.ts';
 import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
+import { needsForeignKeyChecksOff } from './foreign-key-columns.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
@@ -26,7 +27,7 @@ import {
 } from './logged-global-indexes.ts';
 import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
-import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
+import { hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
@@ -272,7 +273,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const prefersUtc =
     (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) ||
     withMysqlDefaults(context, before, after) !== after;
-  const skipsForeignKeys = copiesForeignKeyColumn(context, place.database, before, after);
+  const skipsForeignKeys = needsForeignKeyChecksOff(context, place.database, before, after);
   const isAsWritten =
     following.length === 0 &&
     !editor.isEdited &&

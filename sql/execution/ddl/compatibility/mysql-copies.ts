@@ -11,7 +11,7 @@ import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts'
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { isSameType, sameStoredFormat } from '../stored-form.ts';
+import { sameStoredFormat } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 import { isVirtual } from './mysql-limits.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
@@ -85,27 +85,6 @@ export function mysqlMayCopy(context: DdlContext, before: TableInfo, after: Tabl
     // So do some combinations of a new virtual column with other changes.
     addedColumns(before, after).some(isVirtual) ||
     mysqlCopiesRows(context, before, after)
-  );
-}
-
-/** With foreign key checks on, MySQL refuses a copy that changes the type of a column of a foreign key (1832, 1833). */
-export function copiesForeignKeyColumn(
-  context: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-): boolean {
-  if (!checksForeignKeys(context.statement) || !mysqlCopiesRows(context, before, after)) return false;
-  const referenced = context.catalog
-    .snapshot()
-    .referencing(database, before.name)
-    .flatMap(({ table }) => table.foreignKeys)
-    .flatMap((key) => (key.referencedTable === before.name ? key.referencedColumns : []));
-  const names = [...referenced, ...before.foreignKeys.flatMap(({ columns }) => columns)].map((name) =>
-    name.toLowerCase(),
-  );
-  return keptColumns(before, after).some(
-    ([old, { type }]) => names.includes(old.name.toLowerCase()) && !isSameType(old.type, type),
   );
 }
 

@@ -91,6 +91,24 @@ CREATE TABLE child (id VARCHAR(8), FOREIGN KEY (id) REFERENCES parent (id));
 ALTER TABLE parent MODIFY id VARCHAR(200);
 ALTER TABLE child MODIFY id VARCHAR(200);
 
+-- Other changes to foreign key columns that MySQL accepts only without foreign key checks.
+SET sql_mode = '';
+CREATE TABLE parent (id INT UNIQUE, price DECIMAL(8,2) UNIQUE, size ENUM('s', 'm') UNIQUE);
+CREATE TABLE child (
+  id INT, price DECIMAL(8,2), size ENUM('s', 'm'), FOREIGN KEY (id) REFERENCES parent (id),
+  FOREIGN KEY (price) REFERENCES parent (price), FOREIGN KEY (size) REFERENCES parent (size)
+);
+INSERT INTO parent VALUES (1, 1.5, 's');
+INSERT INTO child (id) VALUES (1);
+ALTER TABLE parent ADD PRIMARY KEY (id);
+ALTER TABLE child MODIFY id INT NOT NULL;
+ALTER TABLE parent MODIFY id INT NOT NULL AUTO_INCREMENT;
+ALTER TABLE parent MODIFY id INT NOT NULL;
+ALTER TABLE parent MODIFY price DECIMAL(8,3);
+ALTER TABLE parent MODIFY size ENUM('m', 's');
+ALTER TABLE parent RENAME COLUMN id TO number;
+ALTER TABLE child DROP FOREIGN KEY child_ibfk_1, CHANGE id number BIGINT;
+
 -- Rows that are logged again keep the generated values of a lenient session.
 SET sql_mode = '';
 CREATE TABLE t (b BIT(64), at TIMESTAMP NOT NULL, day DATE AS (CAST(at AS DATE)) STORED);

@@ -36,6 +36,12 @@ CREATE TABLE parent (id INT PRIMARY KEY);
 CREATE TABLE child (id INT, FOREIGN KEY (id) REFERENCES parent (id));
 ALTER TABLE parent ENGINE=MyISAM;
 
+-- Renaming foreign key columns while the table is copied.
+CREATE TABLE parent (id INT PRIMARY KEY, n INT);
+CREATE TABLE child (id INT, n INT, FOREIGN KEY (id) REFERENCES parent (id));
+ALTER TABLE parent RENAME COLUMN id TO number, MODIFY n BIGINT;
+ALTER TABLE child CHANGE id number INT, MODIFY n BIGINT;
+
 -- Virtual columns.
 CREATE TABLE a (n INT, v INT AS (n) PRIMARY KEY);
 CREATE TABLE b (n INT, v INT AS (n));
