@@ -119,7 +119,7 @@ test('a full backup and the binlog after it restore a server to the moment befor
   assert.deepEqual(await fresh.rows('CHECK TABLE shop.item'), ['shop.item check status OK']);
 });
 
-test('a restore needs the binlog file at the backup position only if that file has later commits', async () => {
+test('a point-in-time restore tolerates a missing binlog file only if all its commits precede the backup', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   await run(old, 'CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', "BACKUP LOGS TO 'local:///backup'");
@@ -140,7 +140,7 @@ test('a restore needs the binlog file at the backup position only if that file h
   assert.deepEqual(await other.rows('SHOW DATABASES LIKE "d"'), []);
 });
 
-test('a point-in-time restore replays a flashback, and a restored cluster starts with an empty recycle bin', async () => {
+test('a point-in-time restore replays FLASHBACK, and a restored cluster starts with no recoverable dropped tables', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   await run(old, "BACKUP LOGS TO 'local:///backup'", 'CREATE DATABASE d', 'CREATE TABLE d.t (id SERIAL, v INT)');
@@ -157,7 +157,7 @@ test('a point-in-time restore replays a flashback, and a restored cluster starts
   assert.deepEqual(await late.rows('SELECT v FROM d.v ORDER BY v'), ['2', '3', '4']);
 });
 
-test('AUTO_RANDOM and sharded row ids continue after a restore from a full backup and from the binlog', async () => {
+test('AUTO_RANDOM and SHARD_ROW_ID_BITS keep generating new ids after a restore from a full backup or the binlog', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   const fill = (name: string): string[] => [

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MemoryDisk } from '../../base/index.ts';
 import { openBackedServer } from './backed-server.ts';
 
-test('adjacent rows that are each larger than a block are backed up and restored', async () => {
+test('consecutive rows that are each larger than a block of the backup file are backed up and restored', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');
   await old.sql.query('CREATE DATABASE d');

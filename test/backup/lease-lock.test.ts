@@ -23,7 +23,7 @@ function mounted() {
   return { world, a: machine('a'), b: machine('b') };
 }
 
-test('a second machine is refused until the first has released the lock', async () => {
+test('a second machine cannot acquire the backup lock until the first has released it', async () => {
   const { world, a, b } = mounted();
   const lock = await world.settle(b.target.lock());
   await assert.rejects(world.settle(a.target.lock()), /another process is writing a backup/);

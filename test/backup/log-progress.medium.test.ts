@@ -5,7 +5,7 @@ import { logsIn, readShipped } from '../../backup/shipped-log.ts';
 import { MemoryDisk, realEnv } from '../../base/index.ts';
 import { openBackedServer, run, untilShipped } from './backed-server.ts';
 
-test('while the binlog is idle, the backup status reports only a time that can be restored', async () => {
+test('while nothing is committed, the binlog backup status reports only a time that a restore can reach', async () => {
   const disk = new MemoryDisk();
   await using source = await openBackedServer(disk, '11111111-1111-1111-1111-111111111111');
   await run(source, 'CREATE DATABASE d', "BACKUP LOGS TO 'local:///backups'");

@@ -39,7 +39,7 @@ test('a binlog backup restores although version 0.8.0 logged some of its events 
   assert.equal(await server.countKeys('mshoal:replica:'), 0);
 });
 
-test('a partial restore applies a transaction that arrives in several chunks', async (t) => {
+test('a point-in-time RESTORE TABLE correctly replays transactions that are too large to be read in one chunk', async (t) => {
   const server = await open(t, 1);
   const target = await mkdtemp(join(tmpdir(), 'shoal-log-replay-'));
   t.after(() => rm(target, { recursive: true }));

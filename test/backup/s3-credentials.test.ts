@@ -39,7 +39,7 @@ async function bucketFor(t: TestContext) {
   return { world, open, write, endpoint, expiration: () => new Date(world.nowMs + HOUR_MS).toISOString() };
 }
 
-test('without a configured source of credentials, no endpoint is contacted', async (t) => {
+test('no request for AWS credentials is sent if no credential source is configured', async (t) => {
   const { open } = await bucketFor(t);
   const fetched = t.mock.method(globalThis, 'fetch', () => Promise.reject(new Error('no request is expected')));
   await assert.rejects(open({ HOME: '/home' })(), /no credentials for s3:\/\/bucket/);

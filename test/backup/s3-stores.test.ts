@@ -41,7 +41,7 @@ test('multipart upload parts grow, so that one file can exceed 3 TiB', async (t)
   assert.ok(sizes.every((size) => size >= 5 * 2 ** 20 && size <= 5 * 2 ** 30));
 });
 
-test('the permission to list multipart uploads is not needed', async (t) => {
+test('uploading to S3 works without the permission to list multipart uploads', async (t) => {
   const { bucket, upload, target } = await storeWith(t, ({ method, url }) =>
     method === 'GET' && url.searchParams.has('uploads') ? refusal(403, 'AccessDenied') : undefined,
   );
@@ -80,7 +80,7 @@ test('a truncated object listing is not accepted as complete', async (t) => {
   assert.deepEqual(await target.list(''), ['a', 'b']);
 });
 
-test('every write has the checksum that Object Lock requires, and none is conditional', async (t) => {
+test('every S3 write has the checksum that Object Lock requires, and none is a conditional request', async (t) => {
   const { upload, target } = await storeWith(t, ({ method, headers, body }) => {
     if (method !== 'PUT') return undefined;
     if ('if-match' in headers || 'if-none-match' in headers) return refusal(501, 'NotImplemented');

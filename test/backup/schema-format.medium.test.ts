@@ -9,7 +9,7 @@ for (const [feature, definition] of [
   ['a global index', '(id INT, v TEXT, KEY (id) GLOBAL) PARTITION BY HASH (id) PARTITIONS 2'],
   ['a vector column', '(id INT, v VECTOR)'],
 ]) {
-  test(`only the backups that contain ${feature} have format 4, and they can be restored`, async () => {
+  test(`only backups that contain ${feature} use backup format version 4, and they can be restored`, async () => {
     const disk = new MemoryDisk();
     await using source = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');
     await run(source, 'CREATE DATABASE d', 'CREATE TABLE d.plain (id INT)', "BACKUP DATABASE * TO '/backup'");

@@ -193,7 +193,7 @@ test('global indexes refer to the new partitions of a table that is restored und
   assert.match(await refusal(server, "INSERT INTO e.t2 VALUES (3, 'x', 7)"), /^1062/);
 });
 
-test('RESTORE refuses a VECTOR column while an upgrade is held, and accepts the other tables', async () => {
+test('until an upgrade enables vectors, RESTORE refuses tables with a VECTOR column and accepts the others', async () => {
   const disk = new MemoryDisk();
   await using source = await openBackedServer(disk, ONE);
   await run(source, 'CREATE DATABASE d', 'CREATE TABLE d.t (e VECTOR(2))', 'CREATE TABLE d.plain (e LONGBLOB)');

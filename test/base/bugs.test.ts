@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recoverWith } from '../../base/index.ts';
 
-test('error recovery reports each programming error once, and does not report expected errors', async (t) => {
+test('the catch-all error handler warns once about a repeated programming error, and never about expected errors', async (t) => {
   const warn = t.mock.method(process, 'emitWarning', () => {});
   const recovered = (work: () => unknown) =>
     Promise.resolve()

@@ -16,7 +16,7 @@ const MB = 2 ** 20;
 const SERVER: MemoryNeeds = { hasSql: true, store: 'disk', hasHelpers: true, hasColumnar: true };
 const limits = (budgetMb: number) => ({ budgetMb, heapLimitMb: 4096 });
 
-test('apportion redistributes the excess of a capped share to the other shares', () => {
+test('when memory is divided among components, the amount above the maximum of one goes to the others', () => {
   const claims = [
     { weight: 1, min: 0, max: 10 },
     { weight: 1, min: 0 },
@@ -26,7 +26,7 @@ test('apportion redistributes the excess of a capped share to the other shares',
   assert.deepEqual(apportion(20, claims), [0, 0, 30]);
 });
 
-test('the memory shares use up any budget of 512 MiB or more without exceeding it', () => {
+test('a memory budget of 512 MiB or more is fully divided among the components, and never exceeded', () => {
   for (let budgetMb = 512; budgetMb < 1_000_000; budgetMb = Math.ceil(budgetMb * 1.1)) {
     const { plannedMb, parts, helpers, writeBufferMb } = planMemory(limits(budgetMb), SERVER);
     assert.ok(plannedMb <= budgetMb && plannedMb > budgetMb - 10, `${plannedMb} of ${budgetMb}`);
@@ -36,12 +36,12 @@ test('the memory shares use up any budget of 512 MiB or more without exceeding i
   }
 });
 
-test('the caches of a large machine are not limited to a share of the heap', () => {
+test('with a memory budget of 50 GiB, the caches get over 20 GB, regardless of the JavaScript heap limit', () => {
   const { rangeCacheMb, parts } = planMemory(limits(51_200), SERVER);
   assert.ok(rangeCacheMb + parts.blockCache > 20_000);
 });
 
-test('a memory share with a configured size keeps it, and the others divide the rest', () => {
+test('a cache with a configured size keeps it, and the other components divide the rest of the memory budget', () => {
   const plain = planMemory(limits(2048), SERVER);
   for (const rangeCacheMb of [1, 85, 1001]) {
     const plan = planMemory(limits(2048), SERVER, { rangeCacheMb, blockCacheMb: 43 });
@@ -70,7 +70,7 @@ test('the memory reported per component adds up to that of the process and its c
   });
 });
 
-test('the allowed heap growth shrinks as the heap approaches its memory share', () => {
+test('the heap may grow less between garbage collections as it approaches its part of the memory budget', () => {
   assert.deepEqual(
     [10, 100, 400, 900].map((used) => heapGrowthFor(used, 400)),
     [undefined, 2, 1.2, 1.2],
@@ -96,7 +96,7 @@ test('the CPU quota is the lowest of the control group and its ancestors', () =>
   assert.equal(quotaOf(version1('-1\n')), Number.POSITIVE_INFINITY);
 });
 
-test('the buffers of large writes shrink with a budget below 2 GiB', () => {
+test('write buffers shrink from 32 MiB to a minimum of 8 MiB as the memory budget falls below 2 GiB', () => {
   const bufferMb = (budgetMb: number) => {
     const budget = { totalBytes: budgetMb * 2 ** 20, heapBytes: 2 ** 27 };
     return memoryShares({ heapLimitBytes: 2 ** 32, memoryBytes: 2 ** 36, budget }).bufferBytes / 2 ** 20;

@@ -70,7 +70,7 @@ test('opening the directory removes the temporary files of a killed process', ()
     assert.ok(!existsSync(directory));
   }));
 
-test('files beyond the quota are refused, and closing one makes room', () =>
+test('temporary files cannot exceed their disk quota, and closing one frees its part of the quota', () =>
   withDirectory(async (directory) => {
     const files = await TemporaryFiles.open(disk, { directory, quotaBytes: 1000 });
     const first = files.create();

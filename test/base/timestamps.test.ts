@@ -17,7 +17,7 @@ test('a timestamp round-trips its physical and logical parts, and is ordered by 
   );
 });
 
-test('earlierTs keeps the logical part, and returns NO_TS instead of a negative timestamp', () => {
+test('subtracting time from a timestamp keeps its logical counter, and returns NO_TS instead of a negative value', () => {
   assert.equal(earlierTs(composeTs(5000, 7), 1200), composeTs(3800, 7));
   assert.equal(earlierTs(composeTs(5000, 0), 5000), NO_TS);
   assert.equal(earlierTs(composeTs(5000, 0), 6000), NO_TS);

@@ -13,7 +13,7 @@ import {
 } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 
-test('a cluster that must stay compatible with version 0.8.0 keeps binlog event format 7', async (t) => {
+test('a cluster that must stay compatible with Shoal 0.8.0 keeps writing version 7 of the binlog event format', async (t) => {
   const store = await openMemoryStore();
   t.after(() => store.close());
   const { storage } = store;

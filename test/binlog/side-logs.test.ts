@@ -51,7 +51,7 @@ test('the binlog for MariaDB has JSON as text, and only collations and DDL that 
   await assert.rejects(eventsOf('mariadb'));
 });
 
-test('with binlog_streams, the rows of each table go to one stream, and DDL goes to all streams', async () => {
+test('when the binlog is split into parallel streams, the rows of a table go to one stream and DDL goes to all', async () => {
   const tables = Array.from({ length: 6 }, (_, i) => `s${i}`);
   await run('SET GLOBAL binlog_streams = 3');
   for (const table of tables) await run(`CREATE TABLE ${table} (id INT PRIMARY KEY)`);

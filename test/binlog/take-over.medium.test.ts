@@ -15,7 +15,7 @@ async function filesIn(directory: string): Promise<ReadonlyMap<string, Buffer>> 
   return new Map(await Promise.all(names.map(async (name) => [name, await readFile(join(directory, name))] as const)));
 }
 
-test('a binlog node that lacks history catches up from another node, and writes identical files', async () => {
+test('a binlog node that missed garbage-collected changes copies them from another node, and writes identical files', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, directory, log } = server;
   const others = { log: binlog, areExpected: () => Promise.resolve(true) };
@@ -40,7 +40,7 @@ test('a binlog node that lacks history catches up from another node, and writes 
   }
 });
 
-test('a binlog node stops if its history is garbage collected and no other node has it, until RESET MASTER', async () => {
+test('a binlog node stops until RESET MASTER if changes that it missed are garbage collected and on no other node', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, log } = server;
   const gone = (): Promise<never> => Promise.reject(sqlErrors.binlogLoggingImpossible('nobody answers'));
@@ -74,7 +74,7 @@ test('a binlog node stops if its history is garbage collected and no other node 
   }
 });
 
-test('a new node copies the secondary binlogs that it cannot regenerate, and continues them identically', async () => {
+test('a new binlog node copies the additional binlogs that it cannot regenerate, and then appends identical events', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, directory, sql } = server;
   const names = ['mariadb', 'stream1', 'stream2'];

@@ -68,7 +68,7 @@ test('a session waits for the lock of another, and errors have a code and a stac
   deepEqual(seen, [true, 'ER_DUP_ENTRY', true]);
 });
 
-test('a snapshot moves between Node and the browser', async () => {
+test('a database snapshot can be transferred between Node and the browser', async () => {
   await using first = await nodeLibrary.Shoal.create();
   await first.run("CREATE TABLE t (name TEXT); INSERT INTO t VALUES ('Grüße')");
   await (await first.snapshot()).save(join(directory, 'seed'));

@@ -8,7 +8,7 @@ import { BinlogMembers } from '../../cli/roles/binlog-members.ts';
 import { LocalPdClient, PlacementDriver } from '../../pd/index.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 
-test('a binlog node that is still opening its files does not request a safe point in the past', async () => {
+test('a starting binlog node holds back garbage collection only once it knows which changes it needs', async () => {
   const world = new SimulatedWorld(1);
   const env = world.machine('pd');
   const driver = await world.settle(PlacementDriver.open({ env, directory: '/pd' }));

@@ -132,7 +132,7 @@ test('stores and gateways report their location labels', async () => {
   assert.deepEqual((await left.query('SELECT COUNT(*) FROM d.kept'))[0], [[3]]);
 });
 
-test('OPTIMIZE TABLE has the store rewrite the table', async () => {
+test('OPTIMIZE TABLE makes the storage process compact the data files of the table', async () => {
   const connection = await connect(0);
   await connection.query('CREATE TABLE d.large (id INT PRIMARY KEY, v BLOB)');
   await connection.query(

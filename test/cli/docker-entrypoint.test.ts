@@ -26,7 +26,7 @@ function start(variables: Record<string, string>): Promise<{ readonly stdout: st
   return promisify(execFile)('sh', [ENTRYPOINT, 'start'], { env, cwd: directory });
 }
 
-test('passwords come from files, and the user gets only the named database', async () => {
+test('the Docker entrypoint reads passwords from files, and grants MYSQL_USER access only to MYSQL_DATABASE', async () => {
   const password = String.raw`it's a\b`;
   const file = join(directory, 'secret');
   await writeFile(file, `${password}\n`);

@@ -47,7 +47,7 @@ test('failures that a process reports about itself are listed as cluster health 
   ]);
 });
 
-test('requests that a PD with the wrong data refuses are not reported as a second problem', () => {
+test('a placement driver with the data of another cluster is not reported again for the requests that it refuses', () => {
   const refusing = report('pd', 'p:1', { details: { current: { foreignRequests: 3 } } });
   assert.deepEqual(messages({ ...ASSESSED, problems: [problem('pd-wrong-cluster', '')] }, refusing), []);
 });
@@ -83,7 +83,7 @@ test('while a status refresh is overdue, the cached value is returned and no sec
   assert.equal((await known.refresh(async () => 'fresh')).value, 'fresh');
 });
 
-test('the elections of one second are logged in one line at the default level', async () => {
+test('all Raft elections within one second are summarized in one log line at the default log level', async () => {
   const world = new SimulatedWorld(1);
   const lines: string[] = [];
   const logger = createLogger({ level: 'warn', destination: { write: (line) => lines.push(line) } });

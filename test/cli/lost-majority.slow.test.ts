@@ -69,7 +69,7 @@ test('unsafe recovery changes nothing while every store is alive', async () => {
   assert.match(refused.problem, /is alive; unsafe recovery can remove only permanently lost stores/);
 });
 
-test('unsafe recovery continues from one of three stores, and the two lost stores cannot rejoin', async () => {
+test('forced recovery restores service from the last of three stores, and the two lost stores cannot rejoin', async () => {
   const [kept, ...lost] = cluster.stores;
   assert.ok(kept !== undefined && lost.length === 2);
   const ids = await Promise.all(lost.map(idOf));

@@ -20,14 +20,14 @@ function settle(command: ServerCommand, memoryMb: number, settings: object = {})
 
 const budget = (megabytes: number) => ({ limits: { 'memory-budget-mb': megabytes } });
 
-test('the default budget is 80% of the memory, and all of a small container', () => {
+test('the default memory budget is 80% of the memory, or all of the memory in a small container', () => {
   const budgets = [512, 600, 10_000].map((memoryMb) => settle('start', memoryMb).config.limits['memory-budget-mb']);
   assert.deepEqual(budgets, [512, 512, 8000]);
   assert.deepEqual(settle('start', 512).warnings, []);
   assert.match(settle('start', 256).warnings.join(), /too little memory/);
 });
 
-test('the memory plan of each kind of process fits into its minimum memory budget', () => {
+test('the memory assigned to the components of each kind of process fits into its minimum memory budget', () => {
   const smallest = { start: 512, sql: 400, store: 256, columnar: 256, binlog: 192, pd: 128 };
   for (const command of SERVER_COMMANDS) {
     const minMb = smallest[command];
@@ -51,7 +51,7 @@ test('the memory settings of individual components override the memory budget', 
   assert.match(tooLarge.warnings.join(), /do not fit into limits.memory-budget-mb/);
 });
 
-test('the processes of a local cluster divide one budget', () => {
+test('the processes of a local cluster divide one memory budget among themselves', () => {
   const processes = (['pd', 'store', 'store', 'sql', 'binlog'] as const).map((role) => ({ role, words: [] }));
   const divide = (memoryMb: number, settings: object, warn: (message: string) => void = assert.fail): number[] =>
     withSharedBudget<{ role: ServerCommand; words: readonly string[] }>(

@@ -40,7 +40,7 @@ test('copied rows escape tabs and newlines, and encode NULL differently from any
   assert.equal(encodeRows(rows).toString(), 'a\\\tb\\\n\t\\N\t\\\\N\t\n');
 });
 
-test('migrated JSON gets explicit types only for values that are not real strings or doubles', () => {
+test('migration preserves DECIMAL and DATE values inside JSON, and leaves ordinary strings and doubles unchanged', () => {
   const document = '{"a b": [1.50, 1.5, 2.0, "2020-01-01"], "c": {}, "d": "2020-01-01"}';
   assert.deepEqual(typedJsonExpression(document, '"$.d"'), {
     sql: `JSON_SET(CAST('${document}' AS JSON), '$."a b"[0]', 1.50, '$."a b"[3]', CAST('2020-01-01' AS DATE))`,
@@ -49,7 +49,7 @@ test('migrated JSON gets explicit types only for values that are not real string
   assert.equal(typedJsonExpression('["base64:type252:AA=="]', undefined).isExact, false);
 });
 
-test('the replication filter matches names literally', () => {
+test('the replication filter of a migration escapes wildcard characters in database names', () => {
   const filter = replicationFilter({ databases: ['a_b'], excluded: ['a_b.log', 'u@h.org'], hasAccounts: true });
   assert.equal(
     filter,
@@ -57,7 +57,7 @@ test('the replication filter matches names literally', () => {
   );
 });
 
-test('the reverse replication filter of a second migration still includes the first migration', () => {
+test('after a second migration, the filter for replicating back to the source covers both migrations', () => {
   const first = { databases: ['a'], excluded: ['a.log', 'root@localhost'], hasAccounts: true };
   const second = { databases: [], excluded: ['a', 'c', 'root@localhost', 'app@%'], hasAccounts: true };
   assert.deepEqual(unionOf(first, second), {
@@ -67,7 +67,7 @@ test('the reverse replication filter of a second migration still includes the fi
   });
 });
 
-test('a channel that stays disconnected for minutes has failed only if it reports an error', async (t) => {
+test('a migration keeps waiting for a replication channel that connects for minutes, unless it reports an error', async (t) => {
   let minutes = 0;
   t.mock.method(performance, 'now', () => minutes * 60_000);
   const wait = (errno: number): Promise<void> => {
@@ -84,7 +84,7 @@ test('a channel that stays disconnected for minutes has failed only if it report
   await assert.rejects(wait(2003), /failed with error 2003/);
 });
 
-test('columns are compared by their collations, however these are spelled', () => {
+test('schema comparison treats an explicit column collation as equal to the same collation inherited as a default', () => {
   const uniform = (clause: string, options: string): string =>
     withUniformCollations(`CREATE TABLE \`t\` (\n  \`c\` char(1)${clause}\n) ENGINE=InnoDB DEFAULT ${options}`);
   const [latin1, named] = ['CHARSET=latin1', ' CHARACTER SET latin1 COLLATE latin1_swedish_ci'];
@@ -94,7 +94,7 @@ test('columns are compared by their collations, however these are spelled', () =
   assert.notEqual(uniform(` COMMENT '${named}'`, latin1), uniform(" COMMENT ''", latin1));
 });
 
-test('nullable columns without DEFAULT in the source DDL are selected for DROP DEFAULT', () => {
+test('migration detects the nullable source columns whose default was removed with DROP DEFAULT', () => {
   const columns = [
     "`grö``ße` int COMMENT 'a DEFAULT'",
     '`at` timestamp NULL',

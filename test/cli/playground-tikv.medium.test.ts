@@ -45,7 +45,7 @@ test('without the TiKV and PD binaries, the playground says where to get them', 
   );
 });
 
-test('the nodes listen on loopback, and telemetry is off', async () => {
+test('the TiKV and PD processes are configured to listen on loopback, with telemetry off', async () => {
   const nodes = await nodesOf('settings', 'exit 0');
   await Promise.all(nodes.map((node) => once(spawnTikvNode(node), 'close')));
   const [pd, store] = nodes.map(({ configFile }) =>

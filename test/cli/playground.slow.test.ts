@@ -131,7 +131,7 @@ test('a PD setting changed by SET CONFIG is visible to ctl and to the other gate
   await assert.rejects(left.query('SET CONFIG tikv x = 1'), /cannot be reconfigured at run time/);
 });
 
-test('a stopping gateway turns unready, lets a transaction finish, and restarts with the printed command', async () => {
+test('a stopping SQL server reports not ready, lets a transaction finish, and restarts with the printed command', async () => {
   const { host, statusPort, pid } = playground.part('sql-2');
   const busy = await connect('sql-2');
   const idle = await connect('sql-2');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Metrics } from '../../base/index.ts';
 import { startStatusServer } from '../../cli/status/status-server.ts';
 
-test('/preferred succeeds only while the server is both preferred and healthy', async (t) => {
+test('the load balancer check /preferred returns 200 only while the server is healthy and marked as preferred', async (t) => {
   const state = { isPreferred: false, isHealthy: true };
   const server = await startStatusServer(
     { host: '127.0.0.1', port: 0 },

@@ -35,7 +35,7 @@ async function executed(port: number): Promise<string> {
   return gtids ?? '';
 }
 
-test('a data directory grows from one store to three, and keeps three on later starts', async () => {
+test('a server restarted with --stores 3 keeps its data, and still runs three stores on later starts without the flag', async () => {
   const one = await start();
   await rowsOf(BASE, 'CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', 'INSERT INTO d.t VALUES (1), (2)');
   assert.match(await executed(BASE), /:1-3$/);

@@ -98,7 +98,7 @@ test('warnings are not mixed into the result output', async () => {
   deepEqual(outcome, { code: 0, out: '{"a":null}\n', err: 'Warning (Code 1365): Division by 0\n' });
 });
 
-test('a script is read in its encoding and in the sql_mode that it sets', async () => {
+test('the shell reads a script in the encoding of its file, and follows the sql_mode that the script sets', async () => {
   equal((await shell(Buffer.from("\ufeffSELECT 'ü😀';\r\n", 'utf16le'), '-N')).out, 'ü😀\n');
   const latin1 = Buffer.from("SELECT 'Käse', CHAR_LENGTH('Käse')", 'latin1');
   equal((await shell(latin1, '-N', '--default-character-set=latin1')).out, 'Käse\t4\n');

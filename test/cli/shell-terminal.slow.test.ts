@@ -103,7 +103,7 @@ test('the input is highlighted, and the cursor follows wide characters and wrapp
   equal(terminal.lines.length, line + 2);
 });
 
-test('pasted text is neither completed nor run before Enter, even if it is higher than the screen', async () => {
+test('pasted text is neither auto-completed nor run before Enter, even if it has more lines than the screen', async () => {
   await using terminal = await openShell();
   const lines = Array.from({ length: 40 }, (_, i) => `+\t${i}`).join('\r\n');
   await terminal.expect(`\x1b[200~DO 1;\rSELECT\t0\r${lines} AS total;\x1b[201~`, /39 AS total;$/);
@@ -145,7 +145,7 @@ test('Ctrl-C cancels the statement and the rest of the input, and keeps the sess
   await terminal.expect('SELECT @kept;\r', /\| +77 \|/);
 });
 
-test('a lost connection is reopened, and no statement continues its transaction', async () => {
+test('the shell reconnects after a lost connection, and does not run the rest of the interrupted transaction', async () => {
   await using terminal = await openShell();
   await terminal.expect('BEGIN; INSERT INTO cupboard VALUES (1, 1);\r', /shoal shop\*>$/);
   await admin.query(`KILL ${await connectionIdOf(terminal)}`);
@@ -178,7 +178,7 @@ test('the shell outlives a restart of the server', async () => {
   }
 });
 
-test('a result that is higher than the screen goes to the pager', async () => {
+test('a result with more lines than the screen goes to the pager', async () => {
   await using terminal = await openShell();
   await terminal.expect(`${numbers(200)};\r`, /\| +20 \|\n:$/);
   await terminal.expect('G', /\| +200 \|\n\+-+\+\n\(END\)$/);

@@ -94,7 +94,7 @@ test('the metrics count queries, their latency and their errors', async () => {
   assert.match(metrics, /^shoal_sql_errors\{errno="1049"\} 1$/m);
 });
 
-test('SQL and the metrics show the parts of the memory budget', async () => {
+test('SQL and the metrics show how the memory budget is divided among the components', async () => {
   const parts = ['block_cache', 'columnar', 'heap', 'helpers', 'other', 'range_cache', 'statements', 'write_buffers'];
   const connection = await createConnection({ uri: server.url, rowsAsArray: true });
   const column = async (sql: string): Promise<unknown[]> => ((await connection.query(sql))[0] as unknown[]).flat();

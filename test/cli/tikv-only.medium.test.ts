@@ -41,7 +41,7 @@ async function ctl(...words: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [mainScript, 'ctl', '--pd', pdAddress, ...words])).stdout;
 }
 
-test('an emulated TiKV reports no Shoal feature version, and the binlog node sets a GC safe point', async (context) => {
+test('an emulated TiKV reports version 8.5.0 and refuses Shoal-only requests, and the binlog still holds back its GC', async (context) => {
   const pd = await GrpcPdClient.connect({ endpoints: [pdAddress], clock: realEnv.clock, timers: realEnv.timers });
   context.after(() => pd.close());
   assert.deepEqual(
@@ -100,13 +100,13 @@ test('OPTIMIZE TABLE warns that it does not compact', async () => {
   );
 });
 
-test('the sizes of regions are NULL, because this PD has no HTTP API', async () => {
+test('region sizes are reported as NULL if the placement driver has no HTTP API', async () => {
   const sql = 'SELECT DISTINCT APPROXIMATE_SIZE, WRITTEN_BYTES FROM information_schema.TIKV_REGION_STATUS';
   assert.deepEqual(await rowsOf(client, sql), [{ APPROXIMATE_SIZE: null, WRITTEN_BYTES: null }]);
   assert.deepEqual(await rowsOf(client, 'SELECT * FROM information_schema.TIDB_HOT_REGIONS'), []);
 });
 
-test('a login waits for as long as an election takes on TiKV', async () => {
+test('a login succeeds even if the store is unresponsive for the duration of a TiKV leader election', async () => {
   const [store = assert.fail()] = cluster.stores;
   store.signal('SIGSTOP');
   const login = createConnection({ uri: cluster.gateways[0]?.url ?? '', connectTimeout: 60_000 });
@@ -114,7 +114,7 @@ test('a login waits for as long as an election takes on TiKV', async () => {
   await (await login).end();
 });
 
-test("`shoal ctl health` names a lost quorum, with TiKV's remedy", async () => {
+test("`shoal ctl health` reports a lost quorum, and suggests TiKV's recovery command", async () => {
   // Without the store, a graceful shutdown would wait for its timeout.
   const { gateways, binlogs, columnars, stores } = cluster;
   await Promise.all([...gateways, ...binlogs, ...columnars, ...stores].map((member) => member.end('SIGKILL')));

@@ -27,7 +27,7 @@ test('tracing can be switched off', () => {
   equal(settingsWith({ OTEL_TRACES_EXPORTER: 'none' }).url, undefined);
 });
 
-test('resource attributes are decoded, and OTEL_SERVICE_NAME wins', () => {
+test('OTEL_RESOURCE_ATTRIBUTES is decoded, and OTEL_SERVICE_NAME overrides the service name in it', () => {
   const variables = { OTEL_RESOURCE_ATTRIBUTES: 'service.name=db, team=a%2Cb' };
   deepEqual(settingsWith(variables).attributes, { 'service.name': 'db', team: 'a,b' });
   equal(settingsWith({ ...variables, OTEL_SERVICE_NAME: 'named' }).attributes?.['service.name'], 'named');
@@ -46,7 +46,7 @@ test('OTEL_TRACES_SAMPLER selects the sampler, and a configured ratio overrides 
   equal(settingsWith({ OTEL_TRACES_SAMPLER: 'always_off' }, { 'sample-ratio': 0.5 }).sampleRatio, 0.5);
 });
 
-test('a value that has no effect raises a warning', () => {
+test('an unsupported or malformed value of an OTEL_* environment variable raises a warning', () => {
   for (const [name, value, warning] of [
     ['OTEL_EXPORTER_OTLP_PROTOCOL', 'grpc', /grpc is not supported/],
     ['OTEL_TRACES_EXPORTER', 'zipkin', /zipkin is not supported/],

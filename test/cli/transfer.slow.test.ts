@@ -103,7 +103,7 @@ test('an account with only CREATE and INSERT can import from standard input', as
   assert.deepEqual(await rowsOf('TABLE d.größen'), [['2024-02-01']]);
 });
 
-test('the binlog has the new table and its rows in one transaction', async () => {
+test('shoal import writes the new table and its rows to the binlog as one transaction', async () => {
   const [[file, position]] = (await rowsOf('SHOW MASTER STATUS')) as [[string, number]];
   await shoal(['import', '-', '-D', 'd', '--table', 'logged', '--primary-key', 'id'], 'id\n1\n2\n');
   // This statement waits until the binlog has every earlier commit.
@@ -136,7 +136,7 @@ test('an export can be imported again', async () => {
   }
 });
 
-test('for a spreadsheet, text that looks like a formula stays text', async () => {
+test('export --spreadsheet escapes text that a spreadsheet would run as a formula', async () => {
   const query = "SELECT '=1+1' AS `@a`, -5 AS b, ' -2+3' AS c, 'a=b' AS d";
   assert.equal((await shoal(['export', query, 'sheet.csv', '--spreadsheet'])).code, 0);
   assert.equal(await readFile(join(directory, 'sheet.csv'), 'utf8'), "\ufeff'@a,b,c,d\n'=1+1,-5,' -2+3,a=b\n");
@@ -145,13 +145,13 @@ test('for a spreadsheet, text that looks like a formula stays text', async () =>
   assert.match(errors, /--spreadsheet/);
 });
 
-test('for a spreadsheet, text that looks like a number or a date stays text', async () => {
+test('export --spreadsheet escapes text that a spreadsheet would read as a number or a date', async () => {
   const query = "SELECT '0042', '2E3', '1-2', 'SEPT2', 'true', '5 apples', 42, DATE '2024-01-02'";
   const { output } = await shoal(['export', query, '--spreadsheet', '--no-header']);
   assert.equal(output.trim(), "'0042,'2E3,'1-2,'SEPT2,'true,5 apples,42,2024-01-02");
 });
 
-test('an exported table has its invisible columns, and changed values are reported', async () => {
+test('an export includes invisible columns, and warns when invalid dates become NULL in Parquet', async () => {
   await connection.query(`CREATE TABLE d.partly (größe INT INVISIBLE, at TIMESTAMP);
     INSERT IGNORE INTO d.partly (größe, at) VALUES (5, '0000-00-00')`);
   assert.equal((await shoal(['export', 'd.partly'])).output, 'größe,at\n5,0000-00-00 00:00:00\n');

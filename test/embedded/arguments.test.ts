@@ -21,7 +21,7 @@ function warningsOf(t: TestContext): () => string[] {
   return () => mock.calls.map((call) => String(call.arguments[0]));
 }
 
-test('a path or a file URL opens that directory', async (t) => {
+test('an embedded database accepts its data directory as a path or as a file URL', async (t) => {
   const path = join(await scratch(t), 'data');
   const first = await Shoal.create(path, { database: 'shop' });
   await first.run('CREATE TABLE item (id INT); INSERT INTO item VALUES (1)');
@@ -73,7 +73,7 @@ test('setup functions that differ only in captured variables do not share a cach
   equal(runs, 2);
 });
 
-test('mysql2 and query agree on dates in a named time zone', async (t) => {
+test('the mysql2 driver and db.query() return the same dates in a named time zone', async (t) => {
   const warnings = warningsOf(t);
   const now = new Date('2030-07-01T00:00:00Z');
   for (const timeZone of ['Asia/Kolkata', 'Pacific/Marquesas', 'Pacific/Chatham']) {
@@ -86,7 +86,7 @@ test('mysql2 and query agree on dates in a named time zone', async (t) => {
   match(warnings()[0] ?? '', /Pacific\/Chatham, \+12:45, and ignores daylight saving time/);
 });
 
-test('binary parameters are bytes, and objects that JSON cannot hold are refused', async () => {
+test('binary query parameters are passed as bytes, and objects that JSON cannot represent are refused', async () => {
   await using db = await Shoal.create();
   const { buffer } = Uint8Array.of(1, 2, 255);
   const values = [buffer, new DataView(buffer, 1), runInNewContext('Uint8Array.of(7)'), {}];

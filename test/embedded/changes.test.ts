@@ -34,7 +34,7 @@ test('changes() yields committed changes in order, with the columns that the tab
   equal(taken[0]?.transaction, taken[1]?.transaction);
 });
 
-test('changes() resumes right after the change of a token, also in the middle of a transaction', async () => {
+test('changes() with a resume token continues at the next change, also in the middle of a transaction', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT PRIMARY KEY)');
   const changes = db.changes();
@@ -49,7 +49,7 @@ test('changes() resumes right after the change of a token, also in the middle of
   await rejects(take(db.changes({ from: 'yesterday' }), 1), /not a valid change token/);
 });
 
-test('changes() reports partitioned rows under their table, and nothing for repartitioning', async () => {
+test('changes() reports rows of a partition under the table name, and reports no rows for repartitioning', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT, v INT) PARTITION BY HASH (id) PARTITIONS 3; INSERT INTO item VALUES (1, 1)');
   const changes = db.changes();

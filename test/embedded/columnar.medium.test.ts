@@ -26,7 +26,7 @@ it('an embedded database supports columnar replicas', async () => {
   ]);
 });
 
-it('a columnar replica stays in sync with tables that have sharded row ids', async () => {
+it('a columnar replica stays in sync with tables that use AUTO_RANDOM or SHARD_ROW_ID_BITS', async () => {
   await using db = await Shoal.create();
   await db.run('create table r (id bigint primary key auto_random, a int)');
   await db.run('create table s (a int) shard_row_id_bits = 15');

@@ -53,7 +53,7 @@ test('an array parameter expands in IN, and an empty array matches no row', asyn
   await db.close();
 });
 
-test('a transaction commits, or leaves nothing behind', async () => {
+test('a transaction either commits its writes or rolls all of them back', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   await db.transaction(async (session) => void (await session.query("UPDATE item SET stock = 4 WHERE name = 'tea'")));
@@ -77,7 +77,7 @@ test('a row lock of one session blocks another session until the rollback', asyn
   equal((await other.query("SELECT * FROM item WHERE name = 'tea' FOR UPDATE NOWAIT")).rows.length, 1);
 });
 
-test('writes to a fork and to its origin do not affect each other', async () => {
+test('writes to a forked database and to the original do not affect each other', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   const fork = await db.fork();
@@ -185,7 +185,7 @@ test('close() also disconnects TCP clients', async () => {
   await rejects(createConnection(url), { code: 'ECONNREFUSED' });
 });
 
-test('a fork has neither the writes nor the locks of open transactions', async () => {
+test('a forked database has neither the writes nor the locks of transactions that are open in the original', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   await using writer = await db.session();

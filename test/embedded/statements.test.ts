@@ -10,7 +10,7 @@ const db = await Shoal.create();
 after(() => db.close());
 await db.run('CREATE TABLE item (id INT PRIMARY KEY, name VARCHAR(9), `a``b` JSON, place POINT)');
 
-test('an error has the code of mysql2 and the stack of its caller', async () => {
+test('a query error has the same code as in mysql2, and a stack trace that includes the caller', async () => {
   function readMissingTable(): Promise<unknown> {
     return db.query('SELECT * FROM missing').catch((error: unknown) => error);
   }
@@ -58,7 +58,7 @@ test('a result describes its columns, and rows as arrays keep columns with the s
   deepEqual((await db.query('SELECT ? AS a, NULL AS a', [1], { rowMode: 'array' })).rows, [[1, null]]);
 });
 
-test('the values of a tagged template are parameters', async () => {
+test('values interpolated into a tagged template literal are passed as query parameters', async () => {
   const text = "' OR '1' = '1";
   const { rows } = await db.sql`SELECT ${text} AS a, '?' AS \`b\`, 2 IN (${[1, 2]}) AS c`;
   deepEqual(rows, [{ a: text, b: '?', c: 1 }]);

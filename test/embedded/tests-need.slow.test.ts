@@ -23,7 +23,7 @@ async function run(program: string, directory = tmpdir()): Promise<string> {
   return output;
 }
 
-test('NOW() and defaults follow faked time, and nothing stalls', async (context) => {
+test('under fake timers, NOW() and DEFAULT CURRENT_TIMESTAMP use the fake time, and statements do not hang', async (context) => {
   const db = await Shoal.create();
   await db.run('CREATE TABLE visit (id INT PRIMARY KEY, at DATETIME(3) DEFAULT CURRENT_TIMESTAMP(3))');
   context.mock.timers.enable({
@@ -119,7 +119,7 @@ test('open databases, pools and listeners do not keep the process alive', async 
   equal(output, '[ { slept: 0 } ]\n');
 });
 
-test('prepared() runs its setup once for four workers, and again when an input file changes', async () => {
+test('a cached database setup runs once for four test workers, and again when an input file changes', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-prepared-'));
   await writeFile(join(directory, 'package.json'), '{}');
   await rm(join(directory, 'node_modules'), { recursive: true, force: true });

@@ -11,7 +11,7 @@ const directory = await mkdtemp(join(tmpdir(), 'shoal-socket-'));
 const db = await Shoal.create();
 after(() => db.close().then(() => rm(directory, { recursive: true })));
 
-test('a Unix socket is a secure transport from localhost', async () => {
+test('a connection over a Unix socket counts as secure transport and as coming from localhost', async () => {
   await db.run("CREATE USER ann@localhost IDENTIFIED BY 'secret'; SET GLOBAL require_secure_transport = ON");
   const socketPath = join(directory, 'a b.sock');
   const listening = await db.listen(socketPath);

@@ -12,7 +12,7 @@ test('the library takes typed arrays and text as vectors, and returns typed arra
   assert.equal(fields[0]?.type, 'vector');
 });
 
-test('a VECTOR column of version 0.12.0 keeps its bytes until it is converted', async () => {
+test('a VECTOR column created by Shoal 0.12.0 keeps its raw bytes until it is converted to the current vector type', async () => {
   const file = join(import.meta.dirname, '..', '..', '..', 'test', 'embedded', 'vectors-0.12.0.snapshot');
   await using db = await Shoal.create({ from: await Snapshot.load(file) });
   const values = async (): Promise<unknown[]> => (await db.query('SELECT e FROM t ORDER BY id')).rows.map(({ e }) => e);
@@ -25,20 +25,20 @@ test('a VECTOR column of version 0.12.0 keeps its bytes until it is converted', 
   assert.deepEqual(await values(), [Float32Array.of(1, 2, 3), Float32Array.of(4, 5, 6)]);
 });
 
-test('bytes are validated although an earlier row of the INSERT has a value of the vector type', async () => {
+test('a binary vector parameter with NaN is refused, even if an earlier row of the INSERT uses TO_VECTOR()', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE t (e VECTOR(1))');
   await assert.rejects(db.query("INSERT INTO t VALUES (TO_VECTOR('[1]')), (?)", [Float32Array.of(Number.NaN)]), /NaN/);
 });
 
-test('EXPLAIN ANALYZE counts the rows of a search that is exact because its table is small', async () => {
+test('EXPLAIN ANALYZE shows actual row counts when a vector search sorts a small table instead of using the index', async () => {
   await using db = await Shoal.create();
   await db.run("CREATE TABLE t (e VECTOR(1), VECTOR INDEX (e)); INSERT INTO t VALUES ('[1]'), ('[2]')");
   const { rows } = await db.query("EXPLAIN ANALYZE SELECT e FROM t ORDER BY VEC_L2_DISTANCE(e, '[1]') LIMIT 5");
   assert.match(String(rows[0]?.['EXPLAIN']), /Sort.*actual time=\S+ rows=2 /);
 });
 
-test('rows that are older than a NOT NULL vector column keep their zero vector when the schema is loaded again', async () => {
+test('after adding a NOT NULL vector column, existing rows still have a zero vector when the schema is reloaded', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE t (id INT); INSERT INTO t VALUES (1); ALTER TABLE t ADD e VECTOR(2) NOT NULL');
   await using copy = await Shoal.create({ from: await db.snapshot() });

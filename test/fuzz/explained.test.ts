@@ -83,12 +83,12 @@ describe('the filter for known differences from MySQL', () => {
   }
 
   for (const [text, difference] of WRONG) {
-    it(`reports ${difference.ours} instead of ${difference.theirs} for ${print(parse(text))}`, async () => {
+    it(`reports a mismatch if Shoal gives ${difference.ours} and MySQL ${difference.theirs} for ${print(parse(text))}`, async () => {
       assert.equal(await explain(text, difference), undefined);
     });
   }
 
-  it('accepts a warning that both servers raise for a row that only one of them evaluates', async () => {
+  it('tolerates a warning on only one of Shoal and MySQL if the other would raise it too but skips that row', async () => {
     const difference: Difference = { aspect: 'warnings', ours: 'Warning 1365 Division by 0', theirs: 'none' };
     assert.equal(
       await explain('SELECT {1} FROM r1 t1 WHERE {{{1} / {t1.c1}} AND {t1.id > 1}}', difference),
@@ -97,7 +97,7 @@ describe('the filter for known differences from MySQL', () => {
     assert.equal(await explain('SELECT {1} FROM r1 t1 WHERE {{{1} / {t1.id}} AND {t1.id > 1}}', difference), undefined);
   });
 
-  it('accepts or reports the same difference depending on the operand types', async () => {
+  it('tolerates a GREATEST result that differs from MySQL only if a temporal operand is mixed with another type', async () => {
     assert.equal(
       await explain('SELECT {GREATEST({t1.c3}, {t1.c1})} FROM r1 t1', rows(['0'], ['1'])),
       'temporal-beside-other-type',
@@ -105,7 +105,7 @@ describe('the filter for known differences from MySQL', () => {
     assert.equal(await explain('SELECT {GREATEST({t1.id}, {t1.c1})} FROM r1 t1', rows(['0'], ['1'])), undefined);
   });
 
-  it('accepts exactly the kinds of difference that docs/mysql-edge-cases.md lists', () => {
+  it('tolerates exactly the kinds of difference from MySQL that docs/mysql-edge-cases.md lists', () => {
     const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'mysql-edge-cases.md'), 'utf8');
     const section = page.split(/^## /m).find((text) => text.startsWith('Differences that the fuzzer')) ?? '';
     const listed = [...section.matchAll(/^\| `([a-z-]+)` \|/gm)].map(([, kind]) => kind);

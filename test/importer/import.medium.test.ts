@@ -57,7 +57,7 @@ test('each column gets a type that holds its values exactly', async () => {
   );
 });
 
-test('quoted text is kept as it is, and names are made valid', async () => {
+test('quoted CSV fields are imported unchanged, and duplicate, empty or multi-line column names are repaired', async () => {
   const { columns, rows } = await imported(db, 'a,A,,"x\ny"\n" a ","b\r\n""c""",1,\\N\n');
   assert.deepEqual(
     columns.map(({ name }) => name),
@@ -66,7 +66,7 @@ test('quoted text is kept as it is, and names are made valid', async () => {
   assert.deepEqual(rows, [[' a ', 'b\r\n"c"', '1', null]]);
 });
 
-test('a header may consist of years or dates, and may be absent', async () => {
+test('a first row with years or dates is detected as a header, but one with ordinary numbers is not', async () => {
   for (const [line, header] of [
     ['name,2020,2021', true],
     ['name,2024-01-01,2024-02-01', true],
@@ -107,7 +107,7 @@ test('a damaged file is refused with its line and the cause', async () => {
   await refuses(CSV, /there is no option seperator/, { seperator: ';' } as ImportOptions);
 });
 
-test('JSON keeps long numbers, empty strings and nested values', async () => {
+test('a JSON import preserves long numbers, empty strings and nested values', async () => {
   const { types, rows } = await imported(
     db,
     '{"id":9007199254740993,"s":"","j":{"a":[1]},"long":[0.12345678901234567891]}\n{"id":1,"j":"x\\"","late":true}',
@@ -153,7 +153,7 @@ test('values are checked against explicit column types, and a failed import leav
   assert.deepEqual((await db.query('SHOW TABLES')).rows, []);
 });
 
-test('rows are added to an existing table by name, only on request', async () => {
+test('importing into an existing table needs the append option, and matches columns by name', async () => {
   await db.run('CREATE TABLE t (n INT AUTO_INCREMENT PRIMARY KEY, zip INT, Price CHAR(9), day DATE)');
   await assert.rejects(imported(db, CSV), { message: /already exists; add the rows with \{ append: true \}/ });
   await assert.rejects(imported(db, CSV, { append: true }), { message: /the table has no column "id"/ });
@@ -170,19 +170,19 @@ test('a leading row with a field for every column is never skipped as a title li
   assert.equal((await imported(db, ',a,b\nx,one,two\ny,three,4\n')).rowCount, 2);
 });
 
-test('a quoted empty field is a row, and skipped rows of empty fields are reported', async () => {
+test('a line with only a quoted empty field is imported as a row, and skipped blank rows are reported', async () => {
   assert.deepEqual((await imported(db, 'v\n""\nx\n""\n', { null: ['-'] })).rows, [[''], ['x'], ['']]);
   assert.deepEqual((await imported(db, 'v\n1\n""\n')).rows, [['1'], [null]]);
   assert.match((await imported(db, 'a,b\n1,2\n,\n')).notes.join(), /Blank rows at the end, such as line 3/);
   assert.deepEqual((await imported(db, 'v\n1\n')).notes, []);
 });
 
-test('a file has only one decimal separator', async () => {
+test('if columns mix decimal points and decimal commas, the import keeps the commas as text or fails', async () => {
   assert.deepEqual((await imported(db, 'kg,ids\n0.5,"7,20"\n')).rows, [['0.5', '7,20']]);
   await refuses('kg;version\n0,5;7.20\n', /decimal commas, and another column decimal points/);
 });
 
-test('U+FFFD is a valid character of Unicode text', async () => {
+test('a UTF-8 or UTF-16 file that contains the replacement character U+FFFD is imported unchanged', async () => {
   for (const encoding of ['utf-8', 'utf-16le', 'utf-16be'])
     assert.deepEqual((await imported(db, iconv.encode('n,v\n1,caf\ufffd\n', encoding))).rows, [['1', 'caf\ufffd']]);
 });
@@ -209,7 +209,7 @@ test('xlsx cell formats preserve leading zeros, and formatted dates are still re
   }
 });
 
-test('a floating-point column takes only the numbers whose digits it keeps', async () => {
+test('importing into a floating-point column refuses numbers that would lose digits', async () => {
   await refuses('v\n33554432\n33554433\n', /^line 3: .*would round "33554433"/, { types: { v: 'FLOAT' } });
   await refuses('v\n9007199254740993\n', /would round/, { types: { v: 'DOUBLE' } });
   assert.equal((await imported(db, 'v\n0.1\n1.2345678\n0.10000000149011612\n', { types: { v: 'FLOAT' } })).rowCount, 3);

@@ -32,7 +32,7 @@ test('a value late in a large file widens the inferred type instead of being alt
   assert.ok(rows.every((row) => row[3] === PADDING));
 });
 
-test('a value late in a large file decides the date order and the encoding', async () => {
+test('detection of the day and month order and of the encoding also uses values near the end of a large file', async () => {
   const { rows, encoding } = await imported(
     db,
     iconv.encode(csv('1,x,01/02/2024', '2,Käse,13/02/2024'), 'windows-1252'),
@@ -52,12 +52,12 @@ test('an East Asian encoding is detected if the file has enough text', async () 
   assert.deepEqual([encoding, rows[0]?.[1]], ['shift_jis', name]);
 });
 
-test('a file with many text columns fits the row size', async () => {
+test('a file with 300 text columns is imported without exceeding the row size limit', async () => {
   const row = (text: string): string => `${Array.from({ length: 300 }, (_, at) => text + at).join()}\n`;
   assert.equal((await imported(db, row('name') + row('value'))).rows[0]?.[299], 'value299');
 });
 
-test('a late error or a cancellation leaves no table and no rows', async () => {
+test('an import that fails or is cancelled near the end of the file leaves no new table and no new rows', async () => {
   const broken = Buffer.from(csv('1,2,3', '1,2,3,4'));
   await assert.rejects(db.import(broken, { table: 't' }), { line: 2 * COUNT + 2 });
   const cancellation = new AbortController();

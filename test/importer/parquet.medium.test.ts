@@ -27,7 +27,7 @@ test('a Parquet import reports every value that conversion changes, also in a dr
   assert.match((await db.import(file('changed'), { table: 't', dryRun: true })).notes.join(), expected);
 });
 
-test('the index of a data frame is imported, or reported if the table has no column for it', async () => {
+test('the index of a pandas data frame is imported, or reported as omitted if the table has no column for it', async () => {
   assert.equal((await imported(db, file('date-index'))).rows.join(' '), '7,2024-02-28 8,2024-02-29');
   assert.equal((await imported(db, file('range-index'))).rows.join(' '), '7,2020 8,2025');
   await db.run('CREATE TABLE t (v INT)');
@@ -57,7 +57,7 @@ test('a large row group is read page by page, and no page twice', async () => {
   assert.ok(readsAtFirstRow < offsets.length / 2);
 });
 
-test('an import is cancelled after its whole file has been sent', async () => {
+test('cancelling an import after its whole file was sent to the server still leaves no rows', async () => {
   await db.run(`CREATE TABLE t (v INT, year INT);
     CREATE TRIGGER waits BEFORE INSERT ON t FOR EACH ROW DO GET_LOCK('loading', 0), GET_LOCK('held', 20);
     DO GET_LOCK('held', 0)`);

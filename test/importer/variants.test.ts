@@ -60,7 +60,7 @@ for (const [name, [data, options]] of Object.entries(VARIANTS)) {
   });
 }
 
-test('times with UTC offsets keep their instants', async () => {
+test('imported times with UTC offsets still denote the same points in time', async () => {
   const times = ['2024-03-15T12:00:00-05:30', '2024-03-15T12:00:00+0200', '2024-03-15T12:00:00-00:00'];
   await db.import(Buffer.from(`at\n${times.join('\n')}\n`), { table: 'instants' });
   const { rows } = await db.query('SELECT CAST(UNIX_TIMESTAMP(at) AS SIGNED) AS seconds FROM instants');

@@ -46,7 +46,7 @@ test('a numeric literal with an exponent is parsed as a float', () => {
   }
 });
 
-test('hex and bit literals are bytes', () => {
+test('hexadecimal and bit literals are parsed as byte strings', () => {
   for (const [text, notation, bytes] of [
     ["x'4D'", 'hex', [0x4d]],
     ['0xabc', 'hex', [0x0a, 0xbc]],
@@ -91,7 +91,7 @@ test('NO_BACKSLASH_ESCAPES keeps backslashes, and ANSI_QUOTES makes double quote
   assert.equal(name.name.name, String.raw`a"\b`);
 });
 
-test('quoted names keep backslashes and undouble quotes', () => {
+test('in a quoted identifier, a backslash is kept and a doubled quote becomes one quote', () => {
   const name = expression('`a``b\\`');
   assert.ok(name.kind === 'column');
   assert.equal(name.name.name, 'a`b\\');

@@ -118,7 +118,7 @@ test('the fast path for literal rows gives the same AST or error as the full gra
   assert.ok(passed > 5000, `${passed} rows were passed over`);
 });
 
-test('every kind of literal that dumps write takes the fast path', () => {
+test('every kind of literal in the INSERT statements of a dump is parsed by the fast path for VALUES rows', () => {
   const sql = `INSERT INTO t VALUES ${PLAIN.map((value) => `(${value})`).join(',')}`;
   assert.equal(outcome(Buffer.from(sql), { acceptsParameters: false, passesPlainRows: true }).passed, PLAIN.length);
 });

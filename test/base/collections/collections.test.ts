@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Heap, LruCache, lowerBound, partitionPoint, SeededRandom } from '../../../base/index.ts';
 
-test('an LRU cache evicts the least recently used entry, and reading through entries does not refresh one', () => {
+test('an LRU cache evicts the least recently used entry, and reading through `entries` does not count as a use', () => {
   const evicted: string[] = [];
   const cache = new LruCache<string, number>(3, { onEvict: (_, key) => evicted.push(key) });
   for (const key of 'abc') cache.set(key, 0);
@@ -29,7 +29,7 @@ test('an LRU cache bounds the total weight, but keeps its newest entry', () => {
   assert.deepEqual([keysAfter('d', 9), keysAfter('e', 1)], ['d', 'de']);
 });
 
-test('binary search finds every boundary, also in empty ranges and beyond 32 bits', () => {
+test('binary search finds the correct index at every position, also in empty ranges and beyond 32 bits', () => {
   for (const from of [0, -5, 2 ** 40]) {
     for (let to = from; to < from + 6; to++) {
       for (let wanted = from; wanted <= to; wanted++)

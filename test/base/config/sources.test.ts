@@ -42,7 +42,7 @@ test('flags override the environment, which overrides the file, which overrides 
   });
 });
 
-test('unknown keys are refused by name, wherever they come from', () => {
+test('an unknown configuration key from any source is refused with an error that names it', () => {
   assert.match(
     refusal(() => load('[server]\nsqlport = 1')),
     /shoal\.toml: line 2: unknown key server\.sqlport \(did you mean server\.sql-port\?\)/,
@@ -115,7 +115,7 @@ test('a mistake in the file is reported with its line, its key and the likely ca
     );
 });
 
-test('config file comments may have any encoding, and the error for a bad flag omits the file', () => {
+test('config file comments may have any encoding, and the error for an invalid flag does not blame the file', () => {
   assert.deepEqual(load("# K\ufffdse\r[server]\rhost = 'C:\\temp'"), {
     server: { host: 'C:\\temp', 'sql-port': 4000 },
   });

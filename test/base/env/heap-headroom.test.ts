@@ -14,7 +14,7 @@ function filled(megabytes: number): number[][] {
   return Array.from({ length: megabytes }, () => new Array<number>(MB / 8).fill(0.5));
 }
 
-test('live objects reduce the heap headroom, and garbage does not', () => {
+test('live objects reduce the reported free heap space, and garbage does not', () => {
   const host = hostWithRoom(100);
   const held = filled(80);
   assert.equal(hasHeapHeadroom(host, 10 * MB), true);

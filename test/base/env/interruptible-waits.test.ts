@@ -11,7 +11,7 @@ function newWaits() {
   return { world, timers, waits: new InterruptibleWaits(timers) };
 }
 
-test('an interrupted wait rejects within 100 ms, and a later failure of its work is ignored', async () => {
+test('an interrupted wait rejects within 100 ms, and a later rejection of the awaited promise is ignored', async () => {
   const { world, timers, waits } = newWaits();
   let isKilled = false;
   const check = (): void => {
@@ -44,7 +44,7 @@ test('interrupting one wait does not affect the others', async () => {
   assert.equal(await world.settle(Promise.resolve(other)), 7);
 });
 
-test('the polling timer stops when no wait is pending', async () => {
+test('the timer that checks waits for interruption stops when no wait is pending', async () => {
   const { world, timers, waits } = newWaits();
   await world.settle(Promise.resolve(waits.until(pause(timers, 250), () => undefined)));
   await world.run(1000);

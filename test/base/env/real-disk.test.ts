@@ -98,7 +98,7 @@ test('makeDirectory fails with a DiskError if the operating system refuses the p
   await assert.rejects(disk.makeDirectory('/proc/nothing/here'), (error) => error instanceof DiskError);
 });
 
-test('a streamed file has every byte after each sync, whatever the sizes of its writes', () =>
+test('a sequentially written file contains all written bytes after each sync, whatever the sizes of the writes', () =>
   inTemporaryDirectory(async (directory) => {
     const path = join(directory, 'f');
     const file = await disk.open(path, { create: true, isStreamed: true });

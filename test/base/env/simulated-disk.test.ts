@@ -22,7 +22,7 @@ test('synced writes survive a crash under every seed', async () => {
   }
 });
 
-test('unsynced writes are lost under some seed and kept under another', async () => {
+test('a simulated crash loses unsynced writes with some random seeds and keeps them with others', async () => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 60; seed++) {
     const world = new SimulatedWorld(seed);

@@ -176,7 +176,7 @@ test('streams and calls of a server that goes away end with an error', async (co
   await assert.rejects(client.getMembers(pdpb.GetMembersRequest.create(), SOON), { code: 'unavailable' });
 });
 
-test('a server cancels a stream with a status', async (context) => {
+test('when the server cancels a stream, the client receives the error status', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
     server.add(pdpb.PDDefinition, {
       tso: (stream) => stream.onMessage(() => stream.cancel(new RpcError('failed-precondition', 'not the leader'))),

@@ -135,7 +135,7 @@ test('a client times out if its messages get no response, but not while it is id
   assert.match((await closeOf(stream))?.message ?? '', /does not respond/);
 });
 
-test('a paused server applies backpressure, stays alive, and loses nothing', async (context) => {
+test('a server that stops reading a stream slows the sender down without a timeout, and no message is lost', async (context) => {
   const manual = manualTimers();
   let received = 0;
   let accepted!: (stream: { resume(): void }) => void;
@@ -172,7 +172,7 @@ test('a paused server applies backpressure, stays alive, and loses nothing', asy
   assert.equal(received, sent);
 });
 
-test('a connection with a bad handshake is closed, and the server goes on', async (context) => {
+test('a connection with an invalid handshake is closed, and the server keeps serving others', async (context) => {
   const { channel } = await openEcho(context, timers);
   const port = Number(channel.address.split(':')[1]);
   for (const bytes of ['\xd1\0\0\0\x02/x', '\xd1\xff\xff\xff\xff', '\xd1\0']) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { realEnv, yieldNow } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
-test('long tasks alternate, and other events run between any two slices', async () => {
+test('long tasks take turns, and other event-loop callbacks run between any two time slices', async () => {
   const { timers } = realEnv;
   let order = '';
   const short = (left: number): void => {
@@ -41,7 +41,7 @@ function sliced() {
   return { scheduler, slicesIn };
 }
 
-test('long tasks pause while urgent work is overdue, and resume when it ends', async () => {
+test('long tasks pause when latency-sensitive work has been pending too long, and resume when it ends', async () => {
   const { scheduler, slicesIn } = sliced();
   const ended = scheduler.beginUrgentWork();
   await slicesIn(5);
@@ -50,7 +50,7 @@ test('long tasks pause while urgent work is overdue, and resume when it ends', a
   assert.ok((await slicesIn(5)) >= 4);
 });
 
-test('urgent work that never ends takes only a quarter of the time from long tasks', async () => {
+test('latency-sensitive work that never finishes pauses long tasks for only a quarter of the time', async () => {
   const { scheduler, slicesIn } = sliced();
   const alone = await slicesIn(1000);
   scheduler.beginUrgentWork();
@@ -58,7 +58,7 @@ test('urgent work that never ends takes only a quarter of the time from long tas
   assert.ok(Math.abs((await slicesIn(1000)) / alone - 0.75) < 0.02);
 });
 
-test('urgent work that keeps completing promptly does not slow long tasks down', async () => {
+test('latency-sensitive work that always finishes quickly does not pause long tasks', async () => {
   const { scheduler, slicesIn } = sliced();
   const alone = await slicesIn(100);
   scheduler.beginUrgentWork();
@@ -71,7 +71,7 @@ test('urgent work that keeps completing promptly does not slow long tasks down',
   assert.ok(beside >= alone - 1);
 });
 
-test('skipNextSlice skips at most 16 time slices in a row', async () => {
+test('a waiting task is postponed at most 16 times in a row, however often skipNextSlice is called', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('server');
   const { scheduler } = timers;
@@ -90,7 +90,7 @@ test('skipNextSlice skips at most 16 time slices in a row', async () => {
   assert.equal(order, `${'.'.repeat(17)}a${'.'.repeat(17)}b`);
 });
 
-test('a crashed machine drops its waiting tasks and schedules new ones', async () => {
+test('after a simulated crash, the scheduler discards the waiting tasks and still runs new ones', async () => {
   const world = new SimulatedWorld(1);
   const machine = world.machine('server');
   const resumed: string[] = [];

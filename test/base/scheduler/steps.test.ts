@@ -31,7 +31,7 @@ test('runSteps pauses during long work and returns the same result as an uninter
   assert.deepEqual(pausesAtMs, [64, 128, 192]);
 });
 
-test('a pause is extended while other requests complete, up to a quarter of the time worked', async () => {
+test('a long task pauses longer while other requests keep completing, up to a quarter of the time that it ran', async () => {
   // One pause of 5 ms, then pauses of 1 ms: until 5 ms after the last request, or up to 16 ms in all.
   for (const [others, rounds] of [
     [1, 6],

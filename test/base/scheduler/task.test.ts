@@ -20,7 +20,7 @@ async function waitMs(priority: Priority, hasClients: boolean): Promise<number> 
   return Number(await resumedAt) - 2;
 }
 
-test('the priority decides how long a task waits after a slice', async () => {
+test('the priority of a task decides how long it waits after using up its time slice', async () => {
   assert.equal(await waitMs('high', true), 0);
   assert.equal(await waitMs('normal', true), 0);
   assert.equal(await waitMs('low', false), 0);
@@ -36,7 +36,7 @@ test('a yield point throws once the task is killed', async () => {
   await assert.rejects(world.settle(Promise.resolve(yieldPoint())), /killed/);
 });
 
-test('a task is interrupted at its deadline, or when it is expired early', async () => {
+test('a task with a deadline is interrupted when the deadline passes, or earlier if expire() is called', async () => {
   const { world, env } = server();
   const deadline = { atMs: 10, error: () => new Error('too late') };
   const [timed, expired, untimed] = [new Task(env, {}, deadline), new Task(env, {}, deadline), new Task(env)];
@@ -50,7 +50,7 @@ test('a task is interrupted at its deadline, or when it is expired early', async
   untimed.checkInterrupted();
 });
 
-test('the adaptive batch size doubles up to its maximum, and shrinks in one step', () => {
+test('the batch size doubles up to its maximum while batches are fast, and drops at once after a slow one', () => {
   const batches = new BatchSizer({ firstSize: 10, maxSize: 60, slices: 2 });
   const sizes = [0, 0, 0, 20, 2, 1000].map((elapsedMs) => {
     batches.record(elapsedMs);

@@ -31,7 +31,7 @@ test('a large transaction is synced incrementally while it is written', async ()
   assert.ok(Math.max(...steps) <= 17, `megabytes per sync: ${steps}`);
 });
 
-test('a sync fails if a concurrent incremental sync fails', async () => {
+test('syncing the binlog file fails if a background sync that is still running fails', async () => {
   let syncs = 0;
   const tail = tailWith(async () => {
     if (++syncs > 1) return;

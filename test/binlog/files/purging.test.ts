@@ -93,7 +93,7 @@ test('files that a replication slot has not read are not purged, unless they exc
   assert.equal(await purge(), last);
 });
 
-test('a replication slot retains a file for ten minutes after its reader has moved on', () => {
+test('a replication slot retains a binlog file for ten minutes after its consumer has finished reading it', () => {
   const reader = (number: number) => ({ file: `binlog.00000${number}`, position: 500, seconds: 7 });
   let slot = moveSlot(newSlot(reader(1)), reader(1), START_MS);
   assert.equal(moveSlot(slot, reader(1), START_MS + 1000), slot);

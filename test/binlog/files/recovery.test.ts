@@ -101,7 +101,7 @@ test('a corrupt last binlog file is regenerated if the store still has its histo
   assert.deepEqual(await world.settle(filesOf(machine.disk)), expected);
 });
 
-test('a corrupt digit in the checkpoint does not change the recovered binlog files', async () => {
+test('a corrupt digit in the binlog checkpoint file does not change the binlog files that recovery produces', async () => {
   const { world, machine, files } = await open();
   await world.settle(writeHistory(files, history));
   await world.settle(files.close());
@@ -174,7 +174,7 @@ test('a partly written transaction leaves no events in the binlog', async () => 
   );
 });
 
-test('a commit whose transactions span several files is written once after the checkpoint is lost', async () => {
+test('losing the checkpoint file does not duplicate transactions that share a commit timestamp across binlog files', async () => {
   const commit = { ts: history[0]?.ts ?? assert.fail(), settings: SETTINGS, pieces: [0, 1500] };
   const commits = Array.from({ length: 10 }, () => commit);
   const { world, machine, files } = await open();

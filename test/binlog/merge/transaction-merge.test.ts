@@ -128,10 +128,10 @@ async function mergeAll(seed: number, maxBytes: number): Promise<{ readonly file
   return { files: files.madeCount };
 }
 
-test('the merge emits complete transactions in order, with every intermediate row state', async () => {
+test('committed changes are merged into complete transactions in commit order, with every intermediate row value', async () => {
   for (let seed = 1; seed <= 10; seed++) assert.equal((await mergeAll(seed, 1 << 20)).files, 0);
 });
 
-test('the merge spills changes that exceed its memory limit to disk', async () => {
+test('committed changes that wait to be merged into transactions spill to disk above the memory limit', async () => {
   for (let seed = 11; seed <= 20; seed++) assert.ok((await mergeAll(seed, 2000 * (seed - 10))).files > 0);
 });

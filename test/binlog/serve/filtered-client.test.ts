@@ -29,7 +29,7 @@ function eventOf(write: (out: EventBuffer) => void): Buffer {
   return event;
 }
 
-test('a filtered statement is not sent to the replica, whether or not its GTID has a tag', async () => {
+test('a statement that the filter for a replica excludes is sent as a no-op, whether or not its GTID has a tag', async () => {
   for (const tag of [undefined, 'job']) {
     const replica = new CollectingClient();
     const client = new FilteredClient(replica, () => undefined, true);

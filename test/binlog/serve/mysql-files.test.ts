@@ -42,7 +42,7 @@ test('SHOW BINLOG EVENTS names and describes events as MySQL does', async () => 
   await assert.rejects(world.settle(printed(log.events({ file: 'binlog.000002' }))), { errno: 1220 });
 });
 
-test('a dump sends the bytes of the file', async () => {
+test('a binlog dump sends the bytes of the binlog file unchanged', async () => {
   const { world, log } = await open();
   const client = new CollectingClient();
   await world.settle(log.dump(REQUEST, client));

@@ -17,7 +17,7 @@ import { startServer } from '../../support/server-process.ts';
 
 const packed = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'binlog', 'statements', 'event-format-5');
 
-test('an old binlog (event format 5) keeps its bytes, and new DDL is logged rewritten for MySQL', async (t) => {
+test('a binlog from an older Shoal version keeps its bytes, and new DDL is logged in a form that MySQL accepts', async (t) => {
   const dataDirectory = await unpackDirectory(packed);
   const file = join(dataDirectory, 'binlog', 'binlog.000001');
   const oldBytes = await readFile(file);

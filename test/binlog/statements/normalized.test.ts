@@ -119,7 +119,7 @@ test('the binlog keeps its old event format until every node supports the new on
   await useFormat(REPLICA_FORMAT);
 });
 
-test('a recovered table is logged as its definition and its rows, in transactions of limited size', async () => {
+test('a table recovered after DROP is logged as its definition and its rows, in transactions of limited size', async () => {
   const fill = 'INSERT INTO back VALUES (REPEAT(1, 600000)), (REPEAT(2, 600000)), (3)';
   await server.log(['CREATE TABLE back (v LONGBLOB)', fill, 'DROP TABLE back']);
   await useFormat(RECOVERY_FORMAT - 1);

@@ -44,7 +44,7 @@ async function eventsOf(options: LoggedServerOptions): Promise<readonly string[]
   }
 }
 
-test('events are equal whether write order comes from metadata or the stores, also when spilled', async () => {
+test('binlog events are the same whether transactions or stores record the order of writes, also after spilling', async () => {
   const expected = await eventsOf({});
   assert.deepEqual(await eventsOf({ hasOrderRecords: true }), expected);
   assert.deepEqual(await eventsOf({ hasOrderRecords: true, memoryBytes: 1 << 16 }), expected);

@@ -93,7 +93,7 @@ test('the graphs cover all processes, and the topology has their roles and label
   await card('Placement drivers').getByText('leader').waitFor();
 });
 
-test('a lock wait shows its idle holder, which can be killed after a login', async () => {
+test('the dashboard shows the idle session that blocks a lock request, and a logged-in user can kill it', async () => {
   const [holder, waiter] = [await connect('sql-1'), await connect('sql-1')];
   await holder.query("BEGIN; UPDATE shop.item SET name = 'held' WHERE id = 1; SELECT 1");
   const waited = waiter.query("SET innodb_lock_wait_timeout = 300; UPDATE shop.item SET name = 'waited' WHERE id = 1");
@@ -155,7 +155,7 @@ test('the console runs statements and browses the schema', async () => {
   await card('Results').getByRole('columnheader', { name: 'id' }).waitFor();
 });
 
-test('every view fits 400 pixels, in the dark theme too', async () => {
+test('every dashboard view fits a screen that is 400 pixels wide, also in the dark theme', async () => {
   await page.setViewportSize({ width: 400, height: 800 });
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.locator('html[data-theme=dark]').waitFor();

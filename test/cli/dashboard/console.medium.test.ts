@@ -153,7 +153,7 @@ test('a statement can be cancelled, and a second one is refused meanwhile', () =
     assert.deepEqual((await sleep).results[0]?.rows, [['1']]);
   }));
 
-test('a login ends when its password changes or its connection is killed, and rolls back', async () => {
+test('a console session ends and rolls back when the account password changes or its connection is killed', async () => {
   const [reader, root] = [await visitor.logIn('reader', 'r'), await visitor.logIn('root', '')];
   await client.query("ALTER USER reader IDENTIFIED BY 'other'");
   assert.equal((await reader.post('query', { sql: 'DO 1' })).status, LOGIN_REQUIRED);

@@ -44,7 +44,7 @@ function gatewaySample(atMs: number, bucket: number, count: number, intervalMs =
   return { atMs, intervalMs, cpuCores: 0, memoryBytes: 0, queries, errors: 0 };
 }
 
-test('rates are added over the gateways, and percentiles come from their combined histogram', () => {
+test('dashboard rates are summed over all SQL servers, and percentiles come from their combined histogram', () => {
   const fast = [gatewaySample(20_003, 2, 900), gatewaySample(40_100, 2, 1809, 20_100)];
   const slow = [gatewaySample(19_998, 8, 100)];
   const members = Object.entries({ fast, slow }).map(([name, samples]) => ({ name, samples, hasData: false }));
@@ -124,7 +124,7 @@ test('the heat map separates the tables, indexes and key ranges of one region', 
   ]);
 });
 
-test('heat map statistics are limited in size, but keep the total load', () => {
+test('heat map statistics stay within a size limit without changing the total of the recorded load', () => {
   const { history, time } = heatHistory();
   const regions = Array.from({ length: 50 }, (_, table) =>
     region(

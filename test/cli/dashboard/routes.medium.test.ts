@@ -93,7 +93,7 @@ test('a remote dashboard request needs an account with the PROCESS privilege', a
   assert.equal(await statusOf(basic('root', '')), 401);
 });
 
-test('other loopback addresses, which sidecar proxies use, need an account', {
+test('dashboard requests from nonstandard loopback addresses, which sidecar proxies use, need a login', {
   skip: process.platform !== 'linux',
 }, async () => {
   const status = await new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@ import { callOnce, GrpcServer, nodepb } from '../../../base/rpc/index.ts';
 import { addAdmissionService } from '../../../cli/node/admission.ts';
 import type { PlacementDriver } from '../../../pd/index.ts';
 
-test("a joining node is refused at another node's address, during an upgrade, and by a TiKV cluster", async (context) => {
+test('a node cannot join with the address of another node, during an upgrade, or if the cluster runs on TiKV', async (context) => {
   const stores: object[] = [{ state: 'up' }];
   const driver = { isBootstrapped: true, getAllStores: () => stores, features: featuresAt(BASELINE_FEATURE_VERSION) };
   const server = new GrpcServer();

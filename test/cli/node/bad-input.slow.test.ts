@@ -49,7 +49,7 @@ test('a node whose --join is a MySQL port says which address to give instead', a
   }
 });
 
-test('a node whose certificate is for another host names the host that it lacks', async (context) => {
+test('if the certificate of a node is for another host, the error names the host that is missing from it', async (context) => {
   const [a, { directory }] = await openSites(context);
   await issueCertificate(directory, { kind: 'ca', name: 'ca' });
   await issueCertificate(directory, { kind: 'node', name: 'node', hosts: ['other.example'] });
@@ -70,7 +70,7 @@ test('a copy of a data directory cannot join the cluster of its original', async
   assert.deepEqual(await a.column(STORES), [a.address]);
 });
 
-test('a copy of a node without a PD member cannot take the place of its running original', async (context) => {
+test('a node started from a copied data directory, without the pd folder, is refused while the original runs', async (context) => {
   const [a, b, copy] = await openSites(context);
   await Promise.all([a.node().ready(), b.node('--join', a.address).ready()]);
   await b.end('SIGTERM');

@@ -42,7 +42,7 @@ test('a wiped node rejoins at its old address, and a fourth node takes over the 
   assert.deepEqual(await d.column('SELECT id FROM d.t'), [1]);
 });
 
-test('after quorum loss, the last node is recovered with separate processes, and then restarts normally', async (context) => {
+test('after quorum loss, the surviving node is recovered by running its roles separately, and then restarts normally', async (context) => {
   const [a, b, c, pd] = await openSites(context);
   await startThree([a, b, c]);
   await Promise.all([a.wipe(), b.wipe(), c.end()]);

@@ -6,7 +6,7 @@ import { PlaygroundProcess } from '../../support/playground-process.ts';
 import { query } from '../../upgrade/followers.ts';
 import { openSites } from './node-sites.ts';
 
-test('playground --nodes forms one cluster, whose directory cannot be reused with one process per role', async (context) => {
+test('playground --nodes starts one cluster, whose data directory is refused by a playground without --nodes', async (context) => {
   const [{ directory }] = await openSites(context);
   const playground = await PlaygroundProcess.start(['--nodes', '2', '--labels', 'zone=a/b', '--data-dir', directory]);
   try {

@@ -15,7 +15,7 @@ function config(node: object = {}, server: object = {}): Config {
   return configSchema.parse({ node: { addr: 'a:1', ...node }, server });
 }
 
-test('settings that cannot work are refused with the flag to change', () => {
+test('invalid node settings are refused with an error that names the flag to change', () => {
   for (const [given, message] of [
     [config({ addr: '', join: 'b:1' }), /--join requires --addr/],
     [config({ addr: '0.0.0.0:1' }), /--advertise-addr/],
@@ -35,7 +35,7 @@ test('a single server accepts cluster settings in its config file, but refuses c
   assert.throws(() => checkNodeSettings(shared, { labels: 'zone=z' }), /--labels requires --addr/);
 });
 
-test('a gateway on a wildcard address is listed under the host of its node', () => {
+test('a SQL server that listens on 0.0.0.0 is listed under the advertised host of its node', () => {
   assert.equal(gatewayHost(config({ addr: '0.0.0.0:1', 'advertise-addr': 'a:1' }, { host: '0.0.0.0' })), 'a');
   assert.equal(gatewayHost(config({}, { host: 'front' })), 'front');
 });
@@ -48,7 +48,7 @@ test('an empty node creates a cluster only if it was never told to join one', ()
   assert.deepEqual(planStart(config({ join: 'c:1' }), interrupted).peers, ['c:1']);
 });
 
-test('a single server becomes a cluster node, unless it is to join another cluster or hold an upgrade', () => {
+test('a standalone server can restart as a cluster node, but not to join another cluster or with --hold-upgrade', () => {
   assert.equal(planStart(config(), SINGLE).kind, 'grow');
   assert.equal(planStart(config({ join: 'b:1,a:1' }), SINGLE).kind, 'grow');
   assert.throws(() => planStart(config({ join: 'b:1' }), SINGLE), /data of a single server/);
@@ -56,7 +56,7 @@ test('a single server becomes a cluster node, unless it is to join another clust
   assert.throws(() => planStart(config(), { ...SINGLE, pd: 'none' }), /not its PD/);
 });
 
-test('a node restarts with its saved PD addresses, and may change address unless it is one of several PD members', () => {
+test('a restarted node uses its saved peers, and may change address unless it runs one of several placement drivers', () => {
   const record = { address: 'old:1', clusterId: '7', peers: ['old:1', 'b:1'] };
   assert.deepEqual(planStart(config(), { ...EMPTY, record }), { kind: 'resume', clusterId: 7n, peers: ['b:1'] });
   assert.throws(() => planStart(config(), { ...SINGLE, record, pd: 'member' }), /cannot change its address/);

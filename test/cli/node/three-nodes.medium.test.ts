@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { query } from '../../upgrade/followers.ts';
 import { openSites, untilReplicated } from './node-sites.ts';
 
-test('a single server grows to three nodes that survive the loss of the first, and the last stops cleanly', async (context) => {
+test('a single server grows to a three-node cluster that survives losing the first node, and the last node stops cleanly', async (context) => {
   const [a, b, c] = await openSites(context);
   await a.server().ready();
   await a.column('CREATE DATABASE d');

@@ -10,7 +10,7 @@ function response(rows: string): Response {
   return { payloads: [], results: [{ columns: ['a', 'b'], rows: rows.split(' ').map((row) => [...row]) }] };
 }
 
-test('comparing results ignores only the differences that the statement leaves unspecified', () => {
+test('comparing Shoal and MySQL results ignores only differences that the SQL statement leaves unspecified', () => {
   const cases = [
     ['', '1x 2y', '2y 1x', true],
     ['', '1x 2y', '1x 2z', false],
@@ -30,7 +30,7 @@ test('comparing results ignores only the differences that the statement leaves u
   }
 });
 
-test('an error on one server is a difference, even if the rows may differ', () => {
+test('a statement that fails on only one of two compared servers is reported, even if its rows are allowed to differ', () => {
   const failed: Response = { payloads: [], results: [], error: { code: 1064, message: 'Syntax error' } };
   assert.equal(differenceOf('SELECT VERSION()', response('1x'), response('2y')), undefined);
   assert.match(differenceOf('SELECT VERSION()', failed, response('1x')) ?? '', /Shoal fails with 1064/);

@@ -19,7 +19,7 @@ test('client outputs are compared step by step, ignoring the listed known differ
   assert.equal(compareAnswers('php', EXPECTED, ACTUAL, known, used).differences.length, 2);
 });
 
-test('a missing step counts as a difference, and an ignore rule without a reason is rejected', () => {
+test('a step missing from the output of a client counts as a difference, and ignoring a difference needs a reason', () => {
   const { differences } = compareAnswers('go', EXPECTED, ACTUAL.slice(0, 2), [], new Set());
   assert.deepEqual(differences.at(-1)?.actual, ['no such step']);
   assert.throws(() => readDifferences('* | one | x'), /no rule with a reason/);

@@ -55,7 +55,7 @@ for (const [name, left, right, expected] of comparisons) {
   });
 }
 
-test('sort keys order as compare does, where no character sorts below a padding space', () => {
+test('sort keys give the same order as comparing the strings, if no character sorts before a space', () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 6 }).map((value) => value.replace(/[\0-\x1f]/g, ''));
   for (const name of ['utf8mb4_0900_ai_ci', 'utf8mb4_0900_as_cs', 'utf8mb4_bin', 'utf8mb4_0900_bin', 'latin1_bin']) {
     const { compare, sortKey } = collation(name);

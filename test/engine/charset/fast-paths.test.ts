@@ -39,7 +39,7 @@ const COLLATIONS = [
   'cp1251_general_ci',
 ].map((name) => defined(findCollation(name), name));
 
-test('LIKE by character classes equals LIKE by comparing each pair of characters', () => {
+test('the optimized LIKE matcher agrees with a character-by-character comparison under the collation', () => {
   const element = fc.oneof(character, fc.constantFrom('%', '%', '_'));
   fc.assert(
     fc.property(text, fc.array(element, { maxLength: 5 }), text, (around, pattern, other) => {
@@ -81,7 +81,7 @@ function level(runs: string, decomposeHangul: boolean): WeightedOrderOptions['le
   return (codePoint) => table.of(codePoint);
 }
 
-test('comparisons, sort keys and group keys follow the weights of the characters', () => {
+test('string comparisons, sort keys and GROUP BY keys agree with the collation weights of the characters', () => {
   const uca = [uca0900Primary, uca0900Secondary, uca0900Tertiary].map((runs) => level(runs, true));
   const orders: readonly WeightedOrderOptions[] = [
     { levels: uca.slice(0, 1), padSpace: false, weightBytes: 2 },
@@ -118,7 +118,7 @@ test('comparisons, sort keys and group keys follow the weights of the characters
   }
 });
 
-test('an abbreviated key never contradicts the order, and tells Cyrillic and CJK words apart', () => {
+test('an abbreviated sort key never contradicts the collation order, and distinguishes Cyrillic and CJK words', () => {
   fc.assert(
     fc.property(similar, ([a, b]) => {
       for (const { head, compare, name } of COLLATIONS) {

@@ -14,7 +14,7 @@ const weighted = allCollations().filter(
 );
 
 for (const collation of weighted.slice(0, 12)) {
-  test(`${collation.name}: group keys are equal exactly where sort keys are`, () => {
+  test(`${collation.name}: two strings have equal GROUP BY keys exactly if their sort keys are equal`, () => {
     fc.assert(
       fc.property(text, text, (left, right) => {
         const equal = collation.sortKey(left) === collation.sortKey(right);
@@ -26,7 +26,7 @@ for (const collation of weighted.slice(0, 12)) {
   });
 }
 
-test('lower-case ASCII is its own group key, other cases fold to it', () => {
+test('the case-insensitive GROUP BY key of an ASCII string is its lower-case form', () => {
   const collation = findCollation('utf8mb4_0900_ai_ci') as Collation;
   assert.equal(collation.asciiGroupKey('sea-gull 42'), 'sea-gull 42');
   assert.equal(collation.asciiGroupKey('Sea-GULL 42'), 'sea-gull 42');
@@ -34,7 +34,7 @@ test('lower-case ASCII is its own group key, other cases fold to it', () => {
   assert.equal(collation.groupKey('É'), 'e');
 });
 
-test('sort keys of long and short texts agree', () => {
+test('the sort key of a long string equals the concatenated sort keys of its characters', () => {
   const collation = findCollation('utf8mb4_0900_ai_ci') as Collation;
   const long = 'shoals of small fish';
   const key = [...long].map((letter) => collation.sortKey(letter)).join('');

@@ -17,7 +17,7 @@ test('a batch is decoded from an unaligned position in a message', () => {
   assert.deepEqual(decodeBatch(message.subarray(1), [type]), batch);
 });
 
-test('a column that is shorter than its batch fails an assertion', () => {
+test('encoding a batch fails an assertion if a column has fewer values than the batch has rows', () => {
   assert.throws(
     () => encodeBatch({ length: 2, columns: [plainVector(fieldTypes.int(), [1])] }),
     /one value for each row/,

@@ -40,7 +40,7 @@ const at = column(3, 'at', fieldTypes.timestamp());
 const row: Datum[] = [7, 5, 'Straße', DateTime.of(2024, 6, 1, 12)];
 const handle = encodeIntHandle(7);
 
-test('unique and non-unique index entries with integer handles encode to the expected bytes', () => {
+test('unique and non-unique index entries with integer row ids encode to the expected bytes', () => {
   const primary = index(1, [0], { primary: true, unique: true });
   const schema = table([id, n, s, at], [primary], { pkIsHandle: true });
   const plain = new IndexCodec(schema, index(2, [1])).encode(row, handle, utc);
@@ -58,7 +58,7 @@ test('unique and non-unique index entries with integer handles encode to the exp
   assert.equal(withNull.distinct, false);
 });
 
-test('an index entry decodes to its column values and row handle', () => {
+test('an index entry decodes to its column values and the identifier of its row', () => {
   const primary = index(1, [2, 1], { primary: true, unique: true });
   const clustered = table([id, n, s, at], [primary], { isCommonHandle: true });
   const heap = table([id, n, s, at], [primary]);
@@ -111,7 +111,7 @@ function keepsOrder<T extends Datum>(type: FieldType, values: fc.Arbitrary<T>, c
   );
 }
 
-test(`key parts keep the order of their type (seed ${seed})`, () => {
+test(`encoded index column values sort in the same order as the original values (seed ${seed})`, () => {
   const decimals = fc
     .tuple(fc.maxSafeInteger(), fc.integer({ min: 0, max: 6 }))
     .map(([coefficient, scale]) => new Decimal(coefficient, scale).round(4));
@@ -129,7 +129,7 @@ test(`key parts keep the order of their type (seed ${seed})`, () => {
   }
 });
 
-test('an integer index key equals its encoded parts, regardless of the previously encoded row', () => {
+test('an index key of integers equals its separately encoded columns, whichever row was encoded before it', () => {
   const signed = column(1, 'signed', fieldTypes.bigint());
   const unsigned = column(2, 'unsigned', { ...fieldTypes.bigint(), unsigned: true });
   const schema = table([id, signed, unsigned], []);

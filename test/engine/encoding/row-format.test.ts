@@ -80,7 +80,7 @@ test('every column type round-trips through the row format', () => {
   assert.equal(String(new RowDecoder(schema, [everyType[7] as never]).decode('', row, utc)[0]), '2024-05-31 23:00:00');
 });
 
-test('the decoder returns columns in the requested order, with defaults for added ones and the key from the handle', () => {
+test('a decoded row has the requested column order, defaults for added columns, and the primary key from its storage key', () => {
   const id = column(0, 'id', fieldTypes.int());
   const name = column(1, 'name', fieldTypes.varchar(10));
   const later = column(2, 'later', fieldTypes.int(), { originDefault: 7 });
@@ -98,7 +98,7 @@ test('the decoder returns columns in the requested order, with defaults for adde
   ]);
 });
 
-test('clustered key columns are decoded from the handle, except collated strings, which come from the row', () => {
+test('primary key columns are decoded from the storage key, except collated strings, which come from the stored value', () => {
   const a = column(0, 'a', fieldTypes.decimal(10, 2));
   const b = column(1, 'b', fieldTypes.varchar(10));
   const c = column(2, 'c', fieldTypes.datetime());

@@ -49,7 +49,7 @@ test('integers stay exact to 64 bits and overflow with 1690', () => {
   });
 });
 
-test('division adds 4 digits of scale, computes 9, and gives NULL with a warning for a zero divisor', () => {
+test('division shows 4 more decimal places but computes 9 internally, and division by zero gives NULL with a warning', () => {
   assert.equal(String(evaluate(call('/', int(1), int(3)))), '0.333333333');
   assert.equal(call('/', int(1), int(3)).type.scale, 4);
   const context = testContext();

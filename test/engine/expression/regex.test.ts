@@ -81,7 +81,7 @@ test('patterns that exceed the time, stack or nesting limit fail with the error 
   assert.throws(() => new Regex('('.repeat(1_000), FLAGS), { errno: 3700 });
 });
 
-test('a long regex search finds the correct matches, and calls its slow-search callback only once', () => {
+test('a long regex search finds the correct matches, and reports only once that it is slow', () => {
   const regex = new Regex('(a+)+(b)', FLAGS);
   const text = `${'a'.repeat(14)}!aab ${'a'.repeat(14)}!ab`;
   let told = 0;
@@ -92,7 +92,7 @@ test('a long regex search finds the correct matches, and calls its slow-search c
   assert.equal(told, 1);
 });
 
-test('a suspended search can be finished in steps while other searches use the same pattern', () => {
+test('a paused regex search can be resumed step by step while other searches use the same pattern', () => {
   const regex = new Regex('^(a+)+$', FLAGS);
   const stepsOf = (text: string): number => {
     let rest = (): boolean => true;
@@ -109,7 +109,7 @@ test('a suspended search can be finished in steps while other searches use the s
   assert.throws(() => stepsOf(`${'a'.repeat(60)}!`), { errno: 3699 });
 });
 
-test('all case variants of an ASCII letter, including non-ASCII ones, have the same set of variants', () => {
+test('case-insensitive matching uses the same set of characters for every variant of an ASCII letter, even a non-ASCII one', () => {
   for (let code = 0; code < 128; code++) {
     for (const variant of caseVariants(code) ?? []) {
       assert.deepEqual(

@@ -73,7 +73,7 @@ test('aggregation without GROUP BY returns one row for empty input', async () =>
   assert.deepEqual(await rowsOf(new StreamingAggregation(empty(), [], over, testContext())), nothing);
 });
 
-test('sort is stable, NULLs come first; topN agrees with it', async () => {
+test('sorting is stable and puts NULLs first, and a top-N sort gives the same order', async () => {
   const items = [{ expression: compiledColumn(0), descending: true }];
   const sorted = await rowsOf(new Sort(table(), items, testContext()));
   assert.deepEqual(sorted, [

@@ -28,7 +28,7 @@ test('an inner join returns the matches, and a left join adds unmatched rows pad
   ]);
 });
 
-test('a residual condition decides matches of outer and semi joins', async () => {
+test('outer and semi joins match rows with equal keys only if the rest of the join condition holds', async () => {
   const residual = compilePredicate(call('>', column(3), column(1)));
   assert.deepEqual(await join('left', { residual }), [
     [1, 10, 1, 100],
@@ -55,7 +55,7 @@ test('NOT IN returns no rows if the values contain NULL', async () => {
   assert.deepEqual(await rowsOf(new HashJoin(left(), ints([1], [null]), options, testContext())), []);
 });
 
-test('a mark join appends the result of IN to each row, including NULL', async () => {
+test('a join that evaluates an IN subquery appends its result (true, false or NULL) to each row', async () => {
   const options: JoinOptions = {
     kind: 'mark',
     leftKeys: [compiledColumn(0)],

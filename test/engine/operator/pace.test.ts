@@ -57,7 +57,7 @@ test('an expression with a nested REGEXP counts as potentially slow, unless its 
   assert.equal(mayTakeLong(call('+', column(0), constant(1))), false);
 });
 
-test('a function of a computed long string, or thousands of calls, count as potentially slow', () => {
+test('an expression counts as potentially slow if it processes a generated long string or has thousands of calls', () => {
   const text = column(0, fieldTypes.longtext());
   assert.equal(mayTakeLong(call('md5', call('space', column(0)))), true);
   assert.equal(mayTakeLong(call('md5', text)), false);

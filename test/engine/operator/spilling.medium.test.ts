@@ -244,7 +244,7 @@ test('joins of every kind that spill return the same rows as in memory, with and
   );
 });
 
-test('spools and recursive unions that spill return the same rows as in memory', async () => {
+test('materialized subqueries and recursive unions that spill to disk return the same rows as in memory', async () => {
   await check((context) => {
     const spool = new Spool(table(), context);
     const outer = new Values([bigintType()], [[1], [2]]);

@@ -66,7 +66,7 @@ test('the default frame ends with the peers of the current row', async () => {
   ]);
 });
 
-test('ROWS frames move with the row', async () => {
+test('a ROWS window frame is positioned relative to each current row', async () => {
   const count = compileExpression(constant(1));
   const frame: Frame = {
     unit: 'rows',
@@ -110,7 +110,7 @@ test('a correlated join (Apply) runs the inner plan for each outer row', async (
   await assert.rejects(apply('scalar'), { errno: 1242 });
 });
 
-test('a correlated join reuses the inner result for consecutive equal parameters, unless it warned', async () => {
+test('a correlated join reuses the subquery result for consecutive equal outer values, unless it raised a warning', async () => {
   const parameters: Datum[] = [null];
   const context = { ...testContext(), parameters };
   let runs = 0;
@@ -149,7 +149,7 @@ test('a recursive union stops when an iteration adds no rows', async () => {
   await assert.rejects(rowsOf(make(2)), { errno: 3636 });
 });
 
-test('a spool computes its input once for all readers', async () => {
+test('a materialized subquery result is computed only once for all operators that read it', async () => {
   const spool = new Spool(ints([1], [2]), testContext());
   assert.deepEqual(await rowsOf(spool.reader()), [[1], [2]]);
   assert.deepEqual(await rowsOf(spool.reader()), [[1], [2]]);
