@@ -21,7 +21,7 @@ test('comments and byte-order marks may precede DELIMITER', () => {
   assert.deepEqual(split(script), ['DO 1; DO 2', 'DO 3']);
 });
 
-test('a stored program needs no DELIMITER, and a wrong one does not swallow later statements', () => {
+test('a stored program needs no DELIMITER, and one with a syntax error does not absorb later statements', () => {
   const program = 'CREATE DEFINER = `a`@`%` PROCEDURE p(end INT) b: BEGIN IF end THEN DO 1; END IF; SELECT end; END b';
   assert.deepEqual(split(`${program}; CREATE FUNCTION f() RETURNS INT RETURN 1; DO 2`), [
     program,

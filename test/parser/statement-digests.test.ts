@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { digestText } from '../../parser/digest.ts';
 
-test("statements have MySQL's digests", () => {
+test("the digest text of a statement matches MySQL's", () => {
   const path = join(import.meta.dirname, '../../../test/parser/statement-digests.txt');
   const cases = readFileSync(path, 'utf8').trimEnd().split('\n\n');
   for (const [statement = '', digest] of cases.map((lines) => lines.split('\n'))) {

@@ -124,7 +124,7 @@ test('the syntax of older MySQL versions that clients still send parses', () => 
   }
 });
 
-test('set operations: INTERSECT binds tighter, ORDER and LIMIT belong to the whole', () => {
+test('INTERSECT binds tighter than UNION, and a final ORDER BY or LIMIT applies to the whole set operation', () => {
   const query = parse('SELECT 1 UNION ALL SELECT 2 INTERSECT SELECT 3 ORDER BY 1 LIMIT 2');
   assert.ok(query.kind === 'query' && query.body.kind === 'set-operation');
   assert.equal(query.body.operator, 'union');

@@ -65,7 +65,7 @@ test('comments do not change the normalized statement', () => {
   );
 });
 
-test('statements that the normalizer does not support get no cache key', () => {
+test('statements that the normalizer does not support get no plan cache key', () => {
   for (const sql of [
     'CREATE TABLE t (a INT)',
     'SET a = 1',
@@ -85,7 +85,7 @@ test('statements that the normalizer does not support get no cache key', () => {
   }
 });
 
-test('a cache key includes optimizer hints, and omits leading comments', () => {
+test('a plan cache key includes optimizer hints, and omits leading comments', () => {
   assert.equal(
     skeleton('-- a\n# b\nSELECT /*+ A(1) */ a FROM t WHERE b = 1'),
     'SELECT /*+ A(1) */ a FROM t WHERE b = <1>',

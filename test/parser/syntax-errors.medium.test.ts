@@ -150,7 +150,7 @@ test('a procedure body keeps its semicolons', () => {
   assert.equal(statement.body, '() BEGIN SELECT 1; SELECT 2; END');
 });
 
-test('random bytes and mutilated statements never throw anything but SqlError', () => {
+test('random bytes and corrupted statements never throw anything but SqlError', () => {
   let seed = 7;
   const random = (limit: number): number => {
     seed = (Math.imul(seed, 1_103_515_245) + 12_345) & 0x7fffffff;

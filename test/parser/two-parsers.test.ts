@@ -26,7 +26,7 @@ test('the parser and node-sql-parser agree on the sample statements that both su
   assert.ok(mysqlStatements().filter(agrees).length > 20);
 });
 
-test('the adapter corrects the statements that node-sql-parser alone parses wrongly', () => {
+test('the node-sql-parser adapter corrects the statements that node-sql-parser alone parses wrongly', () => {
   for (const sql of [
     'SELECT 1 FROM t WHERE a=1 AND b=2 OR c=3 AND d=4',
     'SELECT a=1 AND b=2 OR c=3',

@@ -71,7 +71,7 @@ test('missing replicas are a problem only if there are enough stores for them', 
   assert.deepEqual(await problemsOf(cluster), []);
 });
 
-test('the worst problem determines the cluster health, and causes are listed first', () => {
+test('the worst problem determines the cluster health, and is listed first', () => {
   const [down, incomplete] = [problem('store-down', 'a'), problem('status-incomplete', 'b')];
   const lost = problem('quorum-lost', 'c');
   assert.deepEqual(healthOf([]), { state: 'healthy', problems: [] });

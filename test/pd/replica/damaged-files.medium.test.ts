@@ -37,7 +37,7 @@ async function runMember(context: TestContext) {
   return { directory, older };
 }
 
-test('a member remembers its last vote or refuses to start, whichever file is damaged', async (context) => {
+test('a PD member remembers its last Raft vote or refuses to start, whichever file is damaged', async (context) => {
   const { directory, older } = await runMember(context);
   const refusals = await openDamaged(directory, damagesOf(imageOf(directory), older), async ({ title }) => {
     const { self, journal, rounds } = await open(directory);

@@ -19,7 +19,7 @@ const FIGURES = {
   isBusy: false,
 };
 
-test('PD leadership moves to the node with the clients, at most once in 30 s, and stays when they pause', async () => {
+test('PD leadership moves to the node that clients use, at most once in 30 s, and stays when they go idle', async () => {
   const world = new SimulatedWorld(1);
   const members = [1, 2, 3].map((id) => ({ memberId: id, name: `pd${id}`, address: aStore(id).address }));
   const group: ReplicatedPd[] = [];

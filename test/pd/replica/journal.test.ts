@@ -20,7 +20,7 @@ const FIRST: JournalRecord = {
   entries: [],
 };
 
-test('after a power cut, the journal returns all durable records and none of an earlier generation', async () => {
+test('after a power cut, the PD journal returns all synced records and none from before its last reset', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('pd');
   const open = () => world.settle(Journal.open(machine.disk, '/pd'));

@@ -124,7 +124,7 @@ test('a request on a closed client fails as unavailable', async (context) => {
   await assert.rejects(client.getGcState(), { name: 'PdError', kind: 'unavailable' });
 });
 
-test('PD replies to region heartbeats with operator steps, and the stream reconnects after a restart', async (context) => {
+test('PD replies to region heartbeats with scheduling commands, and the stream reconnects after a restart', async (context) => {
   const { client, restart, driver } = await serve(context);
   await client.bootstrap(aStore(1), aRegion({ id: 2, peers: [aPeer(3, 1)] }));
   for (const id of [2, 3]) await client.putStore(aStore(id));

@@ -81,7 +81,7 @@ test('a paused scheduler is reported as paused, and evict-leaders moves all lead
   assert.ok(await made.world.run(5 * MINUTE_MS, () => made.leadersOn(1) >= 2));
 });
 
-test('a manually added operator is executed, or rejected with the reason', async () => {
+test('a manually added scheduling operator is executed, or rejected with the reason', async () => {
   const made = await cluster(4, 4);
   await ask(made, { kind: 'set', name: 'region-schedule-limit', value: '0' });
   const { leaderStoreId, peers } = await ask(made, { kind: 'region', regionId: FIRST });

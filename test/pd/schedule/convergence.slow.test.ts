@@ -80,7 +80,7 @@ test('the per-store rate limit caps how many replicas a store receives per minut
   assert.ok(moved > 20 && moved <= 4 * 15 + 5, `${moved} moves in four minutes`);
 });
 
-test('scatter spreads the given regions evenly even if the cluster is already balanced', async () => {
+test('a scatter request spreads the given regions over the stores even if the cluster is already balanced', async () => {
   const world = new SimulatedWorld(6);
   const cluster = await SyntheticCluster.make(world, 6, { ...swift, regionScheduleLimit: 0, leaderScheduleLimit: 0 });
   cluster.spread(48, (at) => (at < 24 ? [1, 2, 3] : [4, 5, 6]));

@@ -71,7 +71,7 @@ test('leaders move to the node that clients use after two load reports, and stay
   assert.match(await cluster.why(), /stays on store 2, because the clients/);
 });
 
-test('leaders follow clients that move to another node only after the cooldown', async () => {
+test('when clients switch to another node, region leaders move there only after a cooldown period', async () => {
   const { cluster, load, run } = await start({ requests: clientsOn(2) });
   await run(21);
   load.requests = clientsOn(3);
@@ -132,7 +132,7 @@ test('a node under leader eviction receives no leaders even if clients use it', 
   assert.match(await cluster.why(), /gets no leaders now/);
 });
 
-test('one of five nodes gets replicas of the regions that its clients use, and keeps them', async () => {
+test('in a five-node cluster, a node gets and keeps replicas of the regions that its clients use', async () => {
   const { cluster, run } = await start({ requests: clientsOn(2) }, {}, 5);
   await run(90);
   const { instructions } = cluster;
@@ -140,7 +140,7 @@ test('one of five nodes gets replicas of the regions that its clients use, and k
   assert.deepEqual([cluster.leadersOn(2), cluster.instructions], [30, instructions]);
 });
 
-test('leaders of regions that share transactions move to one store, except for ten minutes after a scatter', async () => {
+test('leaders of regions that commit together move to one store, but not within ten minutes of a scatter request', async () => {
   const { cluster, leaders, run } = await start({ together: 6 });
   await run(40);
   assert.equal(new Set(leaders(6)).size, 1);
@@ -158,7 +158,7 @@ test('leaders of regions that share transactions move to one store, except for t
   assert.equal(new Set(leaders(6)).size, 1);
 });
 
-test('an even load that starts and stops creates no leader affinity when nodes report at different times', () => {
+test('no node is preferred for leaders when an even load starts and stops, although nodes report at different times', () => {
   for (let startS = 10; startS < 20; startS++) {
     const activities = new StoreActivities();
     for (let nowS = 0; nowS < 80; nowS++) {

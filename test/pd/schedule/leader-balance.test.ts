@@ -24,7 +24,7 @@ class WatchedTree extends RegionTree {
   }
 }
 
-test('moving leaders to a new store in a large cluster searches only a few of the other stores', () => {
+test('to find leaders to move to a new store in a large cluster, PD scans the regions of only a few stores', () => {
   const regions = new WatchedTree();
   const count = STORES * LED_BY_EACH;
   const keyOf = (at: number): string => String(at).padStart(5, '0');

@@ -59,7 +59,7 @@ function busiestToFairShare(cluster: SyntheticCluster, stores: number): number {
 }
 
 for (const stores of [3, 6, 9]) {
-  test(`one hot region is spread over ${stores} stores, and its leaders then stay where they are`, async () => {
+  test(`one hot region is split and spread over ${stores} stores, after which no more leaders move`, async () => {
     const cluster = await loaded(stores, 100);
     await cluster.world.run(1.5 * MINUTE_MS);
     assert.ok(busiestToFairShare(cluster, stores) < 1.5, `${busiestToFairShare(cluster, stores)}`);
@@ -75,7 +75,7 @@ for (const stores of [3, 6, 9]) {
   });
 }
 
-test('a load that fluctuates strongly is spread without ever more splits and moves', async () => {
+test('a load that fluctuates strongly is balanced with a bounded number of region splits and moves', async () => {
   const cluster = await loaded(9, 100);
   load(cluster, 100, 0.9);
   await cluster.world.run(10 * MINUTE_MS);
@@ -107,7 +107,7 @@ test('no region is split under a light load, or under any load if the split thre
   }
 });
 
-test('small regions are not merged while they spread the load, and are merged after it', async () => {
+test('small regions are not merged while they are under load, and are merged once the load ends', async () => {
   const cluster = await loaded(3, 100, { splitMergeIntervalMs: MINUTE_MS });
   await cluster.world.run(1.5 * MINUTE_MS);
   const { instructions } = cluster;

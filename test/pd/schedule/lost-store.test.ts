@@ -95,7 +95,7 @@ test('a store can be removed only if enough others are up, and the removal can b
   assert.equal(await stateOf(made, 3), 'up');
 });
 
-test('an operator whose target store is lost is cancelled without waiting for its timeout', async () => {
+test('a scheduling operator whose target store is lost is cancelled without waiting for its timeout', async () => {
   const made = await cluster(6, 5, { maxStoreDownMs: MINUTE_MS });
   const region = made.regions.find(({ peers }) => peers.every(({ storeId }) => storeId !== 5));
   assert.ok(region !== undefined);

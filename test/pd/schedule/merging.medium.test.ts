@@ -36,7 +36,7 @@ test('a region of unknown size is not merged', async () => {
   assert.equal(cluster.regions.length, 10);
 });
 
-test('no operator remains on a region after its merge has completed', async () => {
+test('no scheduling operator remains on a region after its merge has completed', async () => {
   const world = new SimulatedWorld(14);
   const cluster = await SyntheticCluster.make(world, 3, { ...swift, splitMergeIntervalMs: MINUTE_MS });
   cluster.spread(2, () => [1, 2, 3], MEGABYTE);

@@ -50,7 +50,7 @@ test('a scheduling operator is not cancelled by region epoch changes that its ow
   assert.equal(operators.find(regionId)?.state, 'success');
 });
 
-test('an operator is cancelled if another change removes the peer that it added', () => {
+test('a scheduling operator is cancelled if another change removes the peer that it added', () => {
   const { operators, heard } = replacing();
   const { regionId } = infoOf(5).region;
   const learner = aPeer(14, 4, 'learner');
@@ -60,7 +60,7 @@ test('an operator is cancelled if another change removes the peer that it added'
   assert.equal(operators.find(regionId)?.state, 'cancelled');
 });
 
-test('an operator is cancelled if the membership changed before its first step', () => {
+test('a scheduling operator is cancelled if the Raft membership changed before its first step', () => {
   const { operators, heard } = replacing();
   assert.equal(heard(infoOf(6, [aPeer(11, 1), aPeer(12, 2), aPeer(15, 5)])), undefined);
   assert.equal(operators.find(infoOf(5).region.regionId)?.state, 'cancelled');

@@ -204,7 +204,7 @@ test('invalid placement rules are rejected with the reason, and the existing rul
   await assert.rejects(ask(made, { kind: 'change-rules', dropped: [{ groupId: 'test', id: 'x' }] }), /no rule test\/x/);
 });
 
-test('why-region reports a placement rule with too few matching stores until one is added', async () => {
+test('the diagnosis of a region reports a placement rule with too few matching stores until one is added', async () => {
   const made = await zoned(23, 1);
   await put(made, [rule('three', 'voter', 3, inZone('a'))]);
   await made.world.run(2 * MINUTE_MS);
@@ -224,7 +224,7 @@ test('why-region reports a placement rule with too few matching stores until one
   assert.match(await why(), /fine: 3 of 3, all on stores that are up; the rules are 3 voters where zone in a/);
 });
 
-test('rules survive a restart of the placement driver', async () => {
+test('placement rules survive a restart of the placement driver', async () => {
   const made = await zoned(24, 1);
   await put(made, [rule('leader', 'leader', 1, inZone('b')), rule('others', 'voter', 2)]);
   const reopened = await made.reopened();

@@ -21,7 +21,7 @@ function rejectsWith(kind: PdErrorKind) {
   return (error: unknown) => error instanceof PdError && error.kind === kind;
 }
 
-test('a cluster is bootstrapped once, by a store with the whole key space', async () => {
+test('a cluster is bootstrapped only once, and only with a first region that covers the whole key space', async () => {
   const world = new SimulatedWorld(1);
   const client = await opened(world, world.machine('pd'));
   assert.equal(await client.isBootstrapped(), false);
@@ -118,7 +118,7 @@ test('a store cannot register with an old or invalid version, id 0, or the addre
   assert.ok(((await client.getStore(2 as StoreId))?.lastHeartbeatMs ?? 0) > 0);
 });
 
-test('a reported split is visible at once with the original leader store, and survives a PD restart', async () => {
+test('PD lists the regions of a reported split at once, with their leaders on the same store, and persists them', async () => {
   const { world, machine, client } = await bootstrapped(5);
   const whole = aRegion({ id: 2 });
   client.regionHeartbeat(aHeartbeat(whole, { term: 9 }));

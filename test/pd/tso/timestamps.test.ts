@@ -36,7 +36,7 @@ test('timestamps increase strictly under any clock, also across restarts from th
   );
 });
 
-test('the local oracle never repeats a timestamp across crashes and clock jumps', async () => {
+test('the local timestamp oracle never repeats a timestamp across crashes and clock jumps', async () => {
   const world = new SimulatedWorld(11);
   const machine = world.machine('pd');
   let last = 0n;
@@ -73,7 +73,7 @@ test('timestamps are still allocated while the disk is full, also after a restar
   }
 });
 
-test('after the TSO is raised ahead of the clock, timestamps stay above that value, also after a crash', async () => {
+test('after the timestamp oracle is advanced past the clock, timestamps stay above that value, also after a crash', async () => {
   const world = new SimulatedWorld(4);
   const machine = world.machine('pd');
   const open = () => LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
@@ -89,7 +89,7 @@ test('after the TSO is raised ahead of the clock, timestamps stay above that val
   assert.ok((await world.settle(Promise.resolve(next.getTs()))) > first);
 });
 
-test('a damaged TSO bound file is rejected', async () => {
+test('the timestamp oracle rejects a damaged file of its persisted upper bound', async () => {
   const world = new SimulatedWorld(1);
   const { clock, disk } = world.machine('pd');
   await world.settle(disk.replaceFile('/pd/tso', Buffer.from('nonsense')));

@@ -22,7 +22,7 @@ const single = fc.record<ConfChangeSingle>(
 );
 const context = fc.uint8Array({ maxLength: 300 });
 
-test('conf changes survive encoding', () => {
+test('Raft membership changes are unchanged after encoding and decoding', () => {
   const v1 = fc
     .tuple(single, context)
     .map(([change, ctx]): ConfChange => ({ kind: 'ConfChange', ...change, context: ctx }));
@@ -34,7 +34,7 @@ test('conf changes survive encoding', () => {
   );
 });
 
-test('a conf change encodes to the same bytes as in eraftpb', () => {
+test('a Raft membership change encodes to the same bytes as in the protobuf format of TiKV', () => {
   const add: ConfChange = { kind: 'ConfChange', type: 'AddLearnerNode', nodeId: 300, context: bytes('c') };
   assert.equal(Buffer.from(encodeConfChange(add).data).toString('hex'), '100218ac02220163');
   const { type, data } = encodeConfChange(asConfChangeV2(add));

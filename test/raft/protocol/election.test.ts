@@ -12,7 +12,7 @@ test('a follower campaigns when its election timeout has passed without a leader
   assert.equal(node.term, 2);
 });
 
-test('a node votes once per term, for the first that asks with an up-to-date log', () => {
+test('a node votes once per term, for the first candidate that asks with an up-to-date log', () => {
   const { node, storage } = makePeer(1, [1, 2, 3]);
   const request = (from: number, index: number) => newMessage('MsgVote', 1, { from, term: 2, logTerm: 1, index });
   node.step(request(2, 4));
@@ -48,7 +48,7 @@ test('a leader cut off from the quorum steps down within an election timeout', (
   assert.equal(net.node(1).isLeader, false);
 });
 
-test('inside the lease a vote request is ignored, unless a leader transfer asks for it', () => {
+test('during the leader lease, a vote request is ignored unless it is part of a leader transfer', () => {
   const net = new Net(3, { checkQuorum: true });
   net.elect(1);
   net.node(3).campaign();

@@ -120,7 +120,7 @@ test('lease based reads are answered at once, and need checkQuorum', () => {
   assert.throws(() => new Net(3, { readOnlyOption: 'leaseBased' }), /checkQuorum/);
 });
 
-test('without a leader a read is dropped', () => {
+test('a ReadIndex request is dropped if there is no leader', () => {
   const net = new Net(3);
   assert.equal(net.node(1).readIndex(bytes('r')), 'readDropped');
 });

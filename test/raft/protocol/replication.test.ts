@@ -7,7 +7,7 @@ function appendsTo(messages: readonly Message[], to: number): readonly Message[]
   return messages.filter((message) => message.type === 'MsgApp' && message.to === to);
 }
 
-test('entries commit once a majority has them, and reach the others with the next message', () => {
+test('entries commit once a majority has them, and reach the other nodes with the next message', () => {
   const net = new Net(3);
   net.elect(1);
   net.drops = (message) => message.to === 3;
@@ -45,7 +45,7 @@ test('an entry of an earlier term commits only together with one of the current 
   assert.deepEqual(net.appliedBy(2), ['old']);
 });
 
-test('a follower in the probe state gets one append per heartbeat', () => {
+test('a follower whose log position the leader is still probing gets one append per heartbeat', () => {
   const net = new Net(2);
   net.drops = (message) => message.type === 'MsgAppResp' && message.from === 2;
   net.elect(1);
@@ -73,7 +73,7 @@ test('replication to a follower pauses at maxInflightMsgs and resumes as respons
   assert.deepEqual(net.appliedBy(2), ['0', '1', '2', '3', '4', '5']);
 });
 
-test('the stream to a follower stops at maxInflightBytes', () => {
+test('replication to a follower pauses when unacknowledged entries reach maxInflightBytes', () => {
   const net = new Net(2, { maxSizePerMsg: 64, maxInflightBytes: 100, maxCommittedSizePerReady: 10_000 });
   net.elect(1);
   net.drops = (message) => message.type === 'MsgAppResp';
@@ -174,7 +174,7 @@ test('a failed snapshot is tried again after the next heartbeat, not before', ()
   assert.equal(net.node(3).committed, net.node(1).committed);
 });
 
-test('a single voter returns a proposal in one Ready to persist, and in the next to apply', () => {
+test('with a single voter, one Ready batch asks to persist a proposed entry, and the next asks to apply it', () => {
   const peer = makePeer(1, [1]);
   peer.node.campaign();
   while (peer.node.hasReady()) handleReady(peer);

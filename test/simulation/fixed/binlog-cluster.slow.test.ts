@@ -17,7 +17,7 @@ test('the cluster binlog simulation is deterministic for a seed', async () => {
   assert.deepEqual(await runBinlogCluster(planBinlogCluster(7, 3)), await runBinlogCluster(planBinlogCluster(7, 3)));
 });
 
-test('a binlog node that the cluster had dropped recovers its binlog once the other node has recovered', async () => {
+test('a binlog node that was removed from the cluster recovers its binlog once the second binlog node is back', async () => {
   const { failure, tail } = await runBinlogCluster(planBinlogCluster(82, 4));
   assert.equal(failure, undefined, tail.join('\n'));
 });

@@ -35,7 +35,7 @@ test('a failing fault schedule is minimized to the two faults that cause the fai
   assert.ok(smallest.plan.seconds <= 10, `${smallest.plan.seconds} seconds`);
 });
 
-test('failures that differ only in numbers and stack trace have the same symptom', () => {
+test('failures that differ only in numbers and stack trace count as the same failure', () => {
   assert.equal(symptomOf('T12 read list/3 = [1 2]\n stack'), symptomOf('T7 read list/14 = [3 44]'));
   assert.notEqual(symptomOf('no progress'), symptomOf('T7 read'));
 });

@@ -73,7 +73,7 @@ test('a receiver that restarts during a snapshot transfer does not get the end o
   assert.deepEqual(heard, ['3 bytes']);
 });
 
-test('a frozen receiver gets the end of the snapshot stream when it resumes', async () => {
+test('a paused receiver gets the end of the snapshot stream when it resumes', async () => {
   const running = transfer();
   const { world, to, heard } = running;
   await untilChunkArrived(running);

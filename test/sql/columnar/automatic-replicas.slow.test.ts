@@ -50,7 +50,7 @@ describe('automatic columnar replicas', () => {
 
   after(() => server.close());
 
-  it('a table that is fully scanned repeatedly gets a replica, which later queries use', async () => {
+  it('a table that is fully scanned repeatedly gets a columnar replica, which later queries use', async () => {
     for (let i = 0; i < 4; i++) await client.query('select k, count(*) from small group by k');
     assert.deepEqual(await states(), [{ t: 'small', o: 'NONE', a: 0, r: 'is read too seldom' }]);
     for (;;) {
@@ -69,7 +69,7 @@ describe('automatic columnar replicas', () => {
     assert.equal(server.sql.columnar?.queries.queries, answered + 2, 'the cached plan over rows is replaced');
   });
 
-  it('a replica that exceeds the budget is dropped, and the reason is shown', async () => {
+  it('an automatic columnar replica that exceeds the size limit is dropped, and the reason is shown', async () => {
     for (let i = 0; i < 6; i++) await client.query('select max(note) from wide');
     for (;;) {
       const wide = (await states()).find(({ t }) => t === 'wide');
@@ -80,7 +80,7 @@ describe('automatic columnar replicas', () => {
     assert.deepEqual([small?.['t'], small?.['a']], ['small', 1]);
   });
 
-  it('an automatic replica resumes from its files after a restart', async () => {
+  it('an automatically created columnar replica is reloaded from its files after a restart', async () => {
     const again = await server.again();
     server = again;
     client = await again.connect();
@@ -92,7 +92,7 @@ describe('automatic columnar replicas', () => {
     assert.equal(again.sql.columnar?.replicas.resumed, 1);
   });
 
-  it('a requested replica that fails while an automatic one exists is rebuilt only once', async () => {
+  it('a user-requested columnar replica that fails while an automatic one exists is rebuilt only once', async () => {
     await client.query('alter table d.n set tiflash replica 1');
     await untilAvailable(client);
     const before = subscriptions.length;

@@ -40,14 +40,14 @@ describe('the choice of tables for automatic columnar replicas', () => {
     assert.equal(automatic.begin(ITEMS, { rows: 25, columns: 3 }, 6000), true);
   });
 
-  it('a table gets no automatic columnar replica if the estimated size exceeds the budget', () => {
+  it('a table gets no automatic columnar replica if its estimated size exceeds the limit for such replicas', () => {
     const automatic = tables();
     read(automatic, [LOGS], 600);
     assert.equal(automatic.begin(LOGS, { rows: 20 * rows, columns: 8 }, 600_000), false);
     assert.equal(automatic.reasonOf(LOGS), 'would take more than 50 MB of disk');
   });
 
-  it('the least-read replica is dropped when the replicas together exceed the budget', () => {
+  it('the least-read automatic columnar replica is dropped when their total size exceeds the limit', () => {
     const automatic = tables();
     read(automatic, [SALES], 9);
     read(automatic, [ITEMS], 7);
@@ -70,7 +70,7 @@ describe('the choice of tables for automatic columnar replicas', () => {
     assert.deepEqual([...automatic.copied()], [], 'the disk has a budget, too');
   });
 
-  it('a replica that has not been read for a day is dropped', () => {
+  it('an automatic columnar replica that has not been read for a day is dropped', () => {
     const automatic = tables();
     read(automatic, [SALES], 6);
     automatic.begin(SALES, { rows, columns: 8 }, 6000);

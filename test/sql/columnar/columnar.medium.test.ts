@@ -176,7 +176,7 @@ describe('the columnar engine', () => {
     assert.match(await analyzed(joined), /on event .* skipped=1\/3 packs/, 'the keys of a join skip packs too');
   });
 
-  it('fails with error 1815 if a query needs the row store but only tiflash is allowed', async () => {
+  it('fails with error 1815 if a query needs the row store but only the columnar engine is allowed', async () => {
     await client.query("set tidb_isolation_read_engines = 'tiflash'");
     const refused = { errno: 1815 };
     await assert.rejects(client.query('select * from plain'), refused);

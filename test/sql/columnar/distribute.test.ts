@@ -26,7 +26,7 @@ function rowsSent(plan: PhysicalPlan): number[] {
   return [...(plan.kind === 'exchange' ? [plan.estimatedRows] : []), ...physicalChildren(plan).flatMap(rowsSent)];
 }
 
-test('a large table is not broadcast to keep an aggregation on the nodes', () => {
+test('a distributed join with GROUP BY sends the small table and the groups between nodes, not the large table', () => {
   const sides = { left: scan(1_000_000), right: scan(100), leftKeys: [column(0)], rightKeys: [column(1)] };
   const join = operator('hash-join', 4, 100, { type: 'inner', ...sides, conditions: [] });
   const groups = operator('aggregate', 1, 50, { child: join, groupBy: [column(2)], aggregates: [] });
@@ -34,7 +34,7 @@ test('a large table is not broadcast to keep an aggregation on the nodes', () =>
   assert.deepEqual(rowsSent(distribute({ plan, initial: [], slotCount: 0 }, 3).plan), [50, 100]);
 });
 
-test('a filter or a top-N uses threads only if its column does not let the scan skip packs', () => {
+test('a filter or ORDER BY with LIMIT runs in parallel only if the scan cannot skip row blocks by its column', () => {
   const rows = 10_000_000;
   const planner = new ParallelPlanner({
     threads: 2,

@@ -5,7 +5,7 @@ import { JoinedTexts, TextConstant } from '../../../sql/columnar/compute/text/jo
 import { TextColumn } from '../../../sql/columnar/compute/text/text-column.ts';
 import { Dictionary } from '../../../sql/columnar/storage/dictionary.ts';
 
-test('concatenated string dictionaries keep distinct ids when one grows during a query, also when nested', () => {
+test('ids in a concatenation of string dictionaries stay valid when one dictionary grows during a query', () => {
   const dictionary = new Dictionary();
   for (const text of ['a', 'b']) dictionary.codeOf(text);
   const column = new TextColumn({ id: 1, type: fieldTypes.varchar(9) } as ColumnInfo, [], dictionary, true);

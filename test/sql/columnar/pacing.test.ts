@@ -7,7 +7,7 @@ import { drive } from '../../../sql/columnar/compute/stream.ts';
 const CHUNKS = 40;
 const ROWS = CHUNKS * 65_536;
 
-test('a pipeline processes each row once when a slow call follows many fast ones', async () => {
+test('a time-sliced query pipeline processes each row once when a slow batch follows many fast ones', async () => {
   const values = new Int32Array(ROWS).fill(1);
   const source = new RowsSource({
     count: ROWS,

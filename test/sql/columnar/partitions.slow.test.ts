@@ -50,7 +50,7 @@ async function packsOf(sql: string, values: readonly number[] = []): Promise<num
   return Number(/(\d+) packs/.exec(JSON.stringify(rows))?.[1]);
 }
 
-test('a scan reads only the partitions that its conditions and its PARTITION clause leave', async () => {
+test('a scan reads only the partitions that its conditions and its PARTITION clause select', async () => {
   await create(client, 'sub', RANGES.replace('(day) (', '(day) subpartition by hash (id) subpartitions 2 ('));
   assert.equal(await packsOf('select sum(id) from sub'), 6);
   assert.equal(await packsOf('select sum(id) from sub where day >= 20'), 2);
@@ -100,7 +100,7 @@ test('a columnar replica stays correct when rows move between partitions and aft
   assert.deepEqual(server.failures, []);
 });
 
-test('columnar nodes keep their shards of each partition', async (context) => {
+test('a partitioned table on two columnar nodes stays correct after row moves and TRUNCATE PARTITION', async (context) => {
   const nodes = await startSeveralNodes(2);
   context.after(() => nodes.close());
   const other = await connect(nodes);
@@ -134,7 +134,7 @@ test('a partitioned table gets an automatic replica that has its rows', async ()
   assert.equal((await answerOf(client, 'select * from auto')).length, 3);
 });
 
-test('partitions resume from their files, and those of dropped partitions are removed', async () => {
+test('columnar replicas of partitions are reloaded from disk, and the files of dropped partitions are removed', async () => {
   await client.query('drop database d');
   client = await connect(server);
   await create(client, 'kept', RANGES, '');

@@ -58,13 +58,13 @@ test('the join estimate assumes that a filter on a date dimension selects days p
   assert.ok(rows > 1500 && rows <= 6000, plan);
 });
 
-test('the largest table streams, and the dimensions of a snowflake are joined with each other first', async () => {
+test('in a snowflake join, the largest table is the probe side, and related dimension tables are joined first', async () => {
   const plan = await planOf(`select count(*) from region r, buyer b, sale s, calendar c
     where s.buyer = b.id and b.region = r.id and s.day = c.id and r.name = 'r3' and c.yr = 10`);
   assert.match(scansOf(plan), /^s (b r c|c b r)$/);
 });
 
-test('an expression that equals a column with few values is not taken for a selective join', async () => {
+test('a join of an expression with a column that has few distinct values is not estimated as selective', async () => {
   const plan = await planOf('select count(*) from sale s, buyer b where s.id % 10 = b.region');
   assert.match(plan, /hash join.*rows=120000/);
 });
@@ -86,14 +86,14 @@ test('a condition on a join key also filters the other side of an outer join', a
   assert.equal(plan.match(/c\.yr = 11/g)?.length, 2, plan);
 });
 
-test('a subquery becomes a join in a CTE, and if each branch of an OR repeats its correlation', async () => {
+test('a subquery inside a CTE becomes a join if each branch of its OR has the same correlated condition', async () => {
   const plan = await planOf(`with busy as (select id from buyer b
     where (select count(*) from sale where (buyer = b.id and note = 'n0') or (buyer = b.id and amount > 2)) > 15)
     select count(*) from busy`);
   assert.doesNotMatch(plan, /dependent subquery/);
 });
 
-test('a shared CTE is buffered only if it has far fewer rows than it reads', async () => {
+test('a CTE with several references is materialized only if it returns far fewer rows than it reads', async () => {
   const twice = (query: string): Promise<string> =>
     planOf(`with x as (${query}) select count(*), sum(b.amount) from x a join x b on a.id = b.day where a.amount > 1`);
   assert.equal(
@@ -123,7 +123,7 @@ test('a fact table is aggregated by its keys before the join with the string col
   );
 });
 
-test('a subquery that computes with an aggregate is grouped only for the keys that are needed', async () => {
+test('a correlated subquery such as 0.2 * AVG(x) aggregates only the groups that the outer rows need', async () => {
   const sql = `select count(*) from sale s, buyer b where s.buyer = b.id and b.name = 'b70'
     and s.amount > (select 0.2 * avg(amount) from sale o where o.buyer = b.id)`;
   await answerOf(client, sql);

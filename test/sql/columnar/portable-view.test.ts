@@ -71,7 +71,7 @@ test('a scan that is larger than the cache keeps what fits, and evicts nothing t
   assert.deepEqual([scan(cache, next), scan(cache, next), scan(cache, next)], [0, 0, 10]);
 });
 
-test('caches share one budget fairly', () => {
+test('columnar data caches share one memory limit fairly', () => {
   const budget = cacheBudget(1_010_000);
   const [one, other] = [new PartCache(budget, 0), new PartCache(budget, 1)];
   const [own, others] = [slotsOf(20), slotsOf(20)];

@@ -56,7 +56,7 @@ test(`random queries on two columnar nodes match the row store, seed ${SEED}`, a
   await compareAnswers(server, QUERIES);
 });
 
-test(`random columnar queries over wide numbers and collations match the row store, seed ${SEED}`, async (context) => {
+test(`random columnar queries over high-precision numbers and collations match the row store, seed ${SEED}`, async (context) => {
   const server = await startColumnarServer(undefined, { ...columnarProgram('small-batches'), copiesMegabytes: 8 });
   context.after(() => server.close());
   const sql = SqlHarness.over(server.sql, 1001);

@@ -48,7 +48,7 @@ function diskWithSwitch(random: SeededRandom): { disk: SimulatedDisk; cutAfter(o
   };
 }
 
-test('a power cut during a write, a merge or a deletion leaves a saved state, and no stray files', async () => {
+test('a power cut during a write, a merge or a deletion leaves a consistent columnar replica and no stray files', async () => {
   const random = new SeededRandom(5);
   const { disk, cutAfter } = diskWithSwitch(random);
   let fed = await loaded(disk);
@@ -93,7 +93,7 @@ const DAMAGE: Readonly<Record<string, (disk: MemoryDisk, path: string, bytes: Ui
 };
 
 for (const [name, damage] of Object.entries(DAMAGE)) {
-  test(`${name} fails the read and the replica, which is then rebuilt`, async () => {
+  test(`${name} makes the read fail, and the columnar replica is then rebuilt`, async () => {
     const disk = new MemoryDisk();
     const fed = await loaded(disk);
     const before = await fed.paths();
@@ -109,7 +109,7 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
   });
 }
 
-test('damage that a key lookup finds fails the replica instead of leaving a stale row', async () => {
+test('file damage found by a key lookup marks the columnar replica as failed instead of leaving a stale row', async () => {
   const disk = new MemoryDisk();
   const fed = await loaded(disk);
   const [path] = await fed.paths();
@@ -134,7 +134,7 @@ test('a restart rebuilds a replica that lacks any one file, or has a damaged man
   }
 });
 
-test('on a full disk a replica continues in memory, catches up later, and fails only above its quota', async () => {
+test('on a full disk a replica continues in memory, catches up later, and fails only above its memory quota', async () => {
   const { disk } = diskWithSwitch(new SeededRandom(1));
   const fed = new FedReplica(disk, table, { ...SMALL, limitBytes: 200_000 });
   disk.capacityBytes = 300;

@@ -14,7 +14,7 @@ const ROWS = 40_000;
 const rowOf = (n: number): Datum[] => [n % 11 === 0 ? null : n, `kind ${n % 5}`, `${n} `.repeat(24)];
 const modelOf = (length: number): Model => new Map(Array.from({ length }, (_, i) => [i, rowOf(i)]));
 
-test('a replica ten times its quota takes updates and deletes, and resumes without reading its segments', async () => {
+test('a replica ten times its memory quota applies updates and deletes, and reopens without reading its data', async () => {
   const disk = new MemoryDisk();
   const fed = new FedReplica(disk, table, { limitBytes: QUOTA });
   const { memory } = fed.replicas;
@@ -58,7 +58,7 @@ test('a replica ten times its quota takes updates and deletes, and resumes witho
   again.check();
 });
 
-test('without a disk, the compressed segments count against the quota', async () => {
+test('without a disk, the compressed data of a columnar replica counts against its memory quota', async () => {
   const fed = new FedReplica(new MemoryDisk(), table, { limitBytes: QUOTA / 4, directory: undefined });
   assert.equal(await fed.load(modelOf(4000)), undefined);
   fed.check();

@@ -55,7 +55,7 @@ const RECENT = [
   "props->>'$.n' + 1 > 0 and # > '2025-01-01'",
 ];
 
-test('filters with values that are constant during the statement skip packs in every kind of time zone', async () => {
+test('filters with values that are constant during the statement skip row blocks in every kind of time zone', async () => {
   for (const [zone, column] of [
     ['+00:00', 'seen'],
     ['+05:45', 'stamp'],
@@ -94,7 +94,7 @@ const MOST_CALLS: readonly (readonly [expression: string, calls: number])[] = [
   ["lower(mail) like 'user1%0@%'", 40],
 ];
 
-test('grouping by everyday expressions calls the row engine at most once for each distinct input', async () => {
+test('grouping by common expressions calls the row-by-row evaluator at most once for each distinct input', async () => {
   await client.query("set time_zone = 'Europe/Berlin'");
   for (const [expression, most] of MOST_CALLS) {
     const sql = `select count(*), sum(n * n) from (select sum(id) as n from t group by ${expression}) as g`;
@@ -105,17 +105,17 @@ test('grouping by everyday expressions calls the row engine at most once for eac
   }
 });
 
-test('EXPLAIN ANALYZE names an expression that is evaluated row by row, and the function that has no kernel', async () => {
+test('EXPLAIN ANALYZE names an expression that is evaluated row by row, and the function that is not vectorized', async () => {
   const plan = await analyzed('select max(atan2(id / 7e0, rand())) from t');
   assert.match(plan, /interpreted="atan2\(.* row by row, no kernel for rand\(\)" calls=18000/);
 });
 
-test('a memoized expression warns once for each row', async () => {
+test('an expression whose results are cached still warns once for each row', async () => {
   await client.query("set tidb_isolation_read_engines = 'tiflash'");
   await client.query("select sum(cast(props->'$.utm' as signed)) from t where id <= 50");
   assert.equal((await rowsOf(client, 'show warnings')).length, 50);
 });
 
-test('generated reporting expressions have the same results on replicas and on rows', async () => {
+test('generated reporting expressions have the same results on columnar replicas and on the row store', async () => {
   for (const seed of [0, 5]) await compareReports(client, seed, 60);
 });

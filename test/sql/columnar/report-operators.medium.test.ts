@@ -82,7 +82,7 @@ test('a columnar GROUP_CONCAT above group_concat_max_len is truncated with warni
   await client.query('set group_concat_max_len = default');
 });
 
-test('EXPLAIN ANALYZE says why an operator above a columnar scan runs on rows', async () => {
+test('EXPLAIN ANALYZE says why an operator above a columnar scan falls back to row-by-row execution', async () => {
   const plan = await analyzed('select g, json_arrayagg(i) from t group by g order by count(*)');
   assert.match(plan, /engine=rows fallback="only the row engine has this JSON_ARRAYAGG"/);
   assert.match(plan, /Sort.*fallback="its input comes from the row engine"/);

@@ -30,7 +30,7 @@ async function overFiles() {
   return { fed, answers, order };
 }
 
-test('a schema change is acknowledged only after the replica has resumed from its files', async () => {
+test('a schema change is acknowledged only after the columnar replica has been reloaded from its files', async () => {
   const { fed, answers, order } = await overFiles();
   await Promise.all([order(1, 'resume'), order(1, 'define')]);
   assert.deepEqual(answers, [
@@ -40,7 +40,7 @@ test('a schema change is acknowledged only after the replica has resumed from it
   assert.equal(rowsOf(fed.replicas.view(table.id, ts(1)), table).length, 2);
 });
 
-test('a replica that is dropped while it resumes does not replace its successor', async () => {
+test('a columnar replica that is dropped while loading from disk does not overwrite a new one of the same table', async () => {
   const { fed, order } = await overFiles();
   await Promise.all([order(1, 'resume'), order(1, 'end'), order(2, 'begin', { table, baseTs: ts(5) })]);
   assert.deepEqual(fed.replicas.view(table.id, ts(5))?.blocks, []);
@@ -80,7 +80,7 @@ test('the Arrow files of version 0.7.0 are replaced by a rebuilt replica', async
   fed.check();
 });
 
-test('a replica of version 0.12.0 is resumed, and compaction converts its JSON documents to the binary encoding', async () => {
+test('a replica of version 0.12.0 is loaded, and compaction converts its JSON documents to the binary encoding', async () => {
   const documents = tableOf([fieldTypes.json()]);
   const fed = new FedReplica(await diskWithFilesOf('0.12.0'), documents);
   fed.model = new Map([

@@ -39,7 +39,7 @@ function passes(predicate: ColumnPredicate, number: number | null, text: string 
   return isAbove && (number < high.number || (high.isIncluded && number === high.number));
 }
 
-test('a runtime filter keeps every matching row and drops most others', () => {
+test('a runtime filter built from join keys keeps every matching row and drops most others', () => {
   const random = new SeededRandom(7);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
   let [failing, kept] = [0, 0];
@@ -84,7 +84,7 @@ test('a runtime filter keeps every matching row and drops most others', () => {
   assert.ok(kept < failing / 3, `${kept} of ${failing} rows that do not pass were kept`);
 });
 
-test('a runtime filter keeps every matching 64-bit integer', () => {
+test('a runtime filter built from join keys keeps every matching 64-bit integer', () => {
   const random = new SeededRandom(11);
   for (const unsigned of [false, true]) {
     const column = { id: 1, type: { ...fieldTypes.bigint(), unsigned } } as ColumnInfo;

@@ -67,7 +67,7 @@ test('a columnar replica larger than its memory quota applies changes, and recov
   await answerOf(client, TOTALS);
 });
 
-test('a server without a replica directory keeps segments in its temporary directory', async (t) => {
+test('a server without a directory for columnar replicas keeps their data files in its temporary directory', async (t) => {
   const server = await startColumnarServer(undefined, { copiesMegabytes: 1, directory: undefined });
   t.after(() => server.close());
   await answerOf(await fill(server), TOTALS);

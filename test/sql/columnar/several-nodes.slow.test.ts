@@ -74,7 +74,7 @@ describe('three columnar nodes', () => {
     await answerOf(client, 'select count(*) as n from item');
   });
 
-  it('with a columnar node down, queries use the row store, or fail with 1815 if only tiflash is allowed', async () => {
+  it('with a columnar node down, queries use the row store, or fail with 1815 if only the columnar engine is allowed', async () => {
     const sql = 'select /*+ read_from_storage(tiflash[item]) */ count(*) as n, sum(price) as s from item';
     const expected = await answerOf(client, sql);
     const node = server.links.nodes.get(LOST)!;

@@ -31,7 +31,7 @@ function sharing(context: TestContext) {
   return { runs, request };
 }
 
-test('requests during and after a shared computation get its result, even if the first requester does not read', async (context) => {
+test('concurrent and later requests for the same result share it, even if the first requester never reads it', async (context) => {
   const { runs, request } = sharing(context);
   const requests = [request(true), request()];
   assert.equal(runs[0]!.send(new Uint8Array(3)), undefined);
@@ -42,7 +42,7 @@ test('requests during and after a shared computation get its result, even if the
   assert.equal(runs.length, 1);
 });
 
-test('a request waiting for a shared computation takes over if it is cancelled, and fails if it fails', (context) => {
+test('a request waiting for a shared computation runs it if the first request is cancelled, and shares its error', (context) => {
   const { runs, request } = sharing(context);
   const [first, second, third, gone] = [request(), request(), request(), request()];
   gone.stop();

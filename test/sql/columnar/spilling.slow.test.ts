@@ -67,7 +67,7 @@ describe('spilling, pruning and fallbacks in the columnar engine', () => {
     });
   }
 
-  it('reads only the blocks that can have the rows of a top-N', async () => {
+  it('reads only the blocks that can contain the result of ORDER BY with LIMIT', async () => {
     for (const order of ['id', 'id desc']) {
       assert.match(await explained(`select id, s from t where k > 3 order by ${order} limit 3`), /skipped=5\/6 packs/);
     }
@@ -80,30 +80,30 @@ describe('spilling, pruning and fallbacks in the columnar engine', () => {
     assert.match(await explained('select min(id), max(id) from t'), /skipped=4\/6 packs/);
   });
 
-  it('filters the build side of an outer join by a small probe side', async () => {
+  it('an outer hash join filters its build side by the keys of a small probe side', async () => {
     const plan = await explained(
       'select x.id, y.n from (select id, k from t order by id limit 4) x left join t y on x.k = y.id',
     );
     assert.match(plan, /Columnar scan on y.* rows=4 /);
   });
 
-  it('filters a build side by the combinations of several keys', async () => {
+  it('an outer join of a small derived table on two key columns returns the correct rows', async () => {
     const small = '(select id, k from t order by id limit 40) x';
     await explained(`select x.id, y.n from ${small} left join t y on x.k = y.k and x.id = y.id`);
   });
 
-  it('keeps the strings and wide numbers of sorted and joined rows from many blocks', async () => {
+  it('sorts and joins over many storage blocks return strings and high-precision numbers unchanged', async () => {
     await explained('select u, w from t where id % 40 = 7 order by w desc, k, id');
     await explained('select y.u, y.w from t x join (select * from t where id % 40 = 7) y on x.k = y.id');
   });
 
-  it('falls back to the row operator for a window above the memory quota, and reports that', async () => {
+  it('falls back to row-by-row execution for a window function above the memory quota, and reports that', async () => {
     const plan = await explained('select id, sum(n) over (partition by k order by id) from t order by id');
     assert.match(plan, /Window.* engine=rows fallback="the memory quota was reached"/);
     assert.match(plan, /Columnar scan.* rows=12000 loops=1 engine=columnar/);
   });
 
-  it('returns each row and warning once if the last row has no numeric encoding', async () => {
+  it('returns each row and warning once if the columnar engine cannot represent a number in the last row', async () => {
     await explained('select id, s + 0 from t where cast(pow(b, 2) as signed) + k > 0 or id > 11990');
   });
 });

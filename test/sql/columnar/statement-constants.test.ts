@@ -36,7 +36,7 @@ function kernelOf(today: DateTime, days: number, zoneName: string): Kernel {
   return writer.finish(false);
 }
 
-test('a filter with another date, literal and time zone reuses the compiled loop', () => {
+test('the compiled code of a filter is reused when only the date, a literal and the time zone change', () => {
   assert.equal(
     kernelOf(DateTime.of(2024, 5, 1), 7, 'Europe/Berlin'),
     kernelOf(DateTime.of(2025, 1, 9), 30, 'Asia/Tokyo'),

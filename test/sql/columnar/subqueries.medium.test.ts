@@ -93,7 +93,7 @@ for (const [shape, value] of Object.entries(UNNESTED)) {
   });
 }
 
-test('the outer rows of a LIMIT are computed once for both the join and the domain', async () => {
+test('a derived table with LIMIT is computed only once when a LATERAL subquery on it becomes a join', async () => {
   const outer = '(select id, rebate from buyer order by rebate, id limit 50) b';
   const sql = `select b.id, l.n from ${outer} left join lateral (select id n ${SALES} and amount > rebate order by id limit 2) l on n > 60`;
   for (const engine of ['tikv', 'tiflash']) assert.match(await planOn(engine, sql), /outer_rows/);
@@ -108,7 +108,7 @@ test('a subquery that may fail is joined after ORDER BY and LIMIT, and the rows 
   );
 });
 
-test('an unnested subquery raises the errors of too many rows and of an invalid LIMIT', async () => {
+test('a subquery that was rewritten as a join still raises the errors for too many rows and for an invalid LIMIT', async () => {
   await client.query(`prepare s from 'select (select id ${SALES} order by id limit ?) from buyer b'`);
   await client.query('set @one = 1, @two = 2, @negative = -1');
   for (const engine of ['tikv', 'tiflash']) {
@@ -125,31 +125,31 @@ test('a cached plan for LIMIT 1 is not used for a subquery with another limit', 
   await assert.rejects(resultOn('tikv', query(2)), { errno: 1242 });
 });
 
-test('a subquery that is volatile or locks rows runs for each outer row', async () => {
+test('a subquery that is nondeterministic or locks rows runs for each outer row', async () => {
   for (const rest of ['and rand() < 2', 'for share'])
     assert.match(await planOn('tikv', `select (select count(*) ${SALES} ${rest}) from buyer b`), REPEATED);
 });
 
 const LONGEST_VISIT = '(select seconds from visit w where w.buyer = b.id order by seconds desc limit 1)';
 
-test('a subquery that an index answers at once keeps its lookups although replicas exist', async () => {
+test('a subquery with a cheap index lookup keeps using the index although columnar replicas exist', async () => {
   const plan = await planOn(EITHER, `select id, ${LONGEST_VISIT} from buyer b`);
   assert.doesNotMatch(plan, /Columnar|row_number/);
 });
 
-test('a subquery for the few rows of a columnar report looks them up by index', async () => {
+test('a correlated subquery uses index lookups if the outer columnar query returns few rows', async () => {
   const top = '(select seconds % 60 as id from visit group by 1 order by count(*), 1 limit 2) b';
   const plan = await planOn(EITHER, `select id, ${LONGEST_VISIT} from ${top}`);
   assert.match(plan, /Columnar scan on visit[\s\S]*lookup on w/);
 });
 
-test('a columnar scan is joined with a table that has no replica', async () => {
+test('a query can join a columnar replica with a table that is only in the row store', async () => {
   await client.query('create table label (id int primary key, text char(3)) select id, name as text from buyer');
   const totals = '(select seconds % 7 as id, count(*) n from visit group by 1) t';
   assert.match(await planOn(EITHER, `select text, n from ${totals} join label using (id)`), /Columnar scan on visit/);
 });
 
-test('the engine for a range relative to NOW() depends on the time of the session', async () => {
+test('whether a date range relative to NOW() uses a columnar scan depends on the session timestamp', async () => {
   const sql = 'select sum(seconds) from visit where day >= now() - interval 1 day';
   await client.query("set timestamp = unix_timestamp('2020-01-05')");
   assert.match(await planOn(EITHER, sql), /Columnar scan/);
@@ -157,7 +157,7 @@ test('the engine for a range relative to NOW() depends on the time of the sessio
   assert.doesNotMatch(await planOn(EITHER, sql), /Columnar scan/);
 });
 
-test('a query that was planned for replicas uses indexes in a transaction that has written', async () => {
+test('a query that was planned for columnar replicas uses indexes in a transaction that has written', async () => {
   const sql = 'select count(distinct seconds) from visit where buyer < 45';
   assert.match(await planOn(EITHER, sql), /Columnar scan/);
   await client.query("set global slow_query_log = on, global log_output = 'TABLE'");
@@ -177,14 +177,14 @@ test('a query that was planned for replicas uses indexes in a transaction that h
   assert.deepEqual(logged, [{ n: 9000 }]);
 });
 
-test('JSON_TABLE of a dimension runs before the join, unless it may fail', async () => {
+test('JSON_TABLE of a dimension table runs before the join, unless it may fail', async () => {
   const query = (response: string): string => `select tag, count(*) from visit v join buyer b on b.id = v.buyer,
     json_table(profile, '$.tags[*]' columns (tag int path '$' ${response} on error)) t where v.id < 1500 group by tag`;
   assert.match(await planOn('tiflash', query('null')), /table function.*loops=60\b/);
   assert.match(await planOn('tiflash', query('error')), /table function.*loops=1500\b/);
 });
 
-test('a JSON path of a dimension is evaluated before an outer join, and is NULL for the rows without a match', async () => {
+test('a JSON path of a dimension table is evaluated before an outer join, and is NULL for the rows without a match', async () => {
   const sql = "select v.buyer, max(profile->>'$.tier') from visit v left join buyer b on b.id = v.buyer + 9 group by 1";
   for (const engine of ['tikv', 'tiflash']) assert.match(await planOn(engine, sql), /max\(json_unquote\)/);
 });

@@ -56,7 +56,7 @@ test('LIKE on encoded strings matches the row engine, for one dictionary entry a
   assert.ok(decided > 10_000);
 });
 
-test('comparisons, hashes and ranks on bytes agree with the collation', () => {
+test('comparisons, hashes and sort ranks computed on encoded strings agree with the collation', () => {
   for (const { type, texts, list } of cases()) {
     const [order, compare, keyOf, run] = [textOrderOf(type), comparatorOf(type), groupKeyOf(type), list.runOf(0)];
     const ranks = ranksOf(Int32Array.from(texts.keys()), texts.length, list, type, UNLIMITED);

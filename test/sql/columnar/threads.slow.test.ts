@@ -96,7 +96,7 @@ test('parallel query threads see changed rows, new columns and new strings', asy
   assert.deepEqual(await answer('tiflash', added), await answer('tikv', added));
 });
 
-test('EXPLAIN ANALYZE counts each row once', async () => {
+test('EXPLAIN ANALYZE of a query on several threads counts each row once', async () => {
   const [[count] = []] = (await sql.query('select count(*) from sale')).rows;
   const plan = await analyzed('select sum(price) from sale');
   assert.match(plan, new RegExp(`Columnar scan on sale .*rows=${count} loops=1 engine=columnar threads=3`));

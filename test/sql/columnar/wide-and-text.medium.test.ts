@@ -7,7 +7,7 @@ import { answerOf, startColumnarServer, untilAvailable } from './columnar-server
 
 const [ROWS, KEYS] = [30_000, 25_000];
 
-test('queries on wide numbers and strings run in the columnar engine and match the row store', async (context) => {
+test('queries on high-precision numbers and strings run in the columnar engine and match the row store', async (context) => {
   const server = await startColumnarServer();
   context.after(() => server.close());
   const client = await server.connect();

@@ -9,7 +9,7 @@ import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
 for (const shortcuts of [true, false]) {
-  test(`backfill writes entries that were deleted while the index was delete-only (shortcuts: ${shortcuts})`, async (t) => {
+  test(`backfill writes entries that were deleted while the index was delete-only (storage fast paths: ${shortcuts})`, async (t) => {
     const storage = await openTestStorage({ shortcuts });
     const sql = await SqlHarness.open(storage);
     t.after(() => sql.close());

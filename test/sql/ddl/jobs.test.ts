@@ -77,7 +77,7 @@ test('the schema at a past timestamp can be read after later DDL', async (t) => 
   }
 });
 
-test('the definitions of a large database that was dropped are kept in values of bounded size', async (t) => {
+test('the table definitions of a large dropped database are saved in records of bounded size', async (t) => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());

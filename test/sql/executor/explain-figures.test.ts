@@ -33,7 +33,7 @@ async function linesOf(statement: string): Promise<readonly string[]> {
     .split('\n');
 }
 
-test('EXPLAIN ANALYZE shows estimated beside actual rows, step by step', async () => {
+test('EXPLAIN ANALYZE shows the estimated and the actual row count of each plan step', async () => {
   assert.deepEqual(await linesOf("EXPLAIN ANALYZE SELECT shop, COUNT(*) FROM item WHERE kind = 'rare' GROUP BY shop"), [
     '-> Group aggregate: count(0)  (rows=6) (actual rows=1 loops=1)',
     "    -> Covering index lookup on item using kind (kind = 'rare')  (rows=10) (actual rows=10 loops=1)",
@@ -44,7 +44,7 @@ test('EXPLAIN ANALYZE shows estimated beside actual rows, step by step', async (
   ]);
 });
 
-test('a constant condition does not lower an estimate', async () => {
+test('a constant condition does not lower the row estimate in EXPLAIN', async () => {
   const [top] = await linesOf('EXPLAIN FORMAT=TREE SELECT * FROM item WHERE 1 = 1 AND shop = 3');
   assert.match(top ?? '', /\(rows=100\)$/);
 });
@@ -92,7 +92,7 @@ test('FORMAT=TRADITIONAL has the columns of MySQL', async () => {
   assert.deepEqual(rows, [expected]);
 });
 
-test('plain EXPLAIN has the columns of MySQL, and counts a range of a table without statistics', async () => {
+test('plain EXPLAIN has the columns of MySQL, and shows the exact row count of a key range without statistics', async () => {
   await sql.query('CREATE TABLE pair (a INT, b INT, PRIMARY KEY (a, b))');
   await sql.query('INSERT INTO pair SELECT id DIV 10, id FROM item');
   const figures = async (statement: string): Promise<readonly unknown[]> => {

@@ -35,7 +35,7 @@ test("EXPLAIN FORMAT=JSON returns one document with MySQL's field names", async 
   });
 });
 
-test('EXPLAIN FORMAT=JSON lists the tables of a join, and what is computed before it', async () => {
+test('EXPLAIN FORMAT=JSON lists the tables of a join, and its uncorrelated subquery as optimized away', async () => {
   const plan = (await planOf(
     'SELECT * FROM item a JOIN item b ON a.shop = b.price JOIN item c ON c.price = b.shop WHERE a.id > (SELECT MAX(id) FROM item)',
   )) as { query_block: { nested_loop: { table: { table_name: string } }[]; optimized_away_subqueries: unknown[] } };

@@ -36,7 +36,7 @@ const SCHEMES: readonly (readonly [type: string, by: string, filters: Readonly<R
 ];
 
 for (const [type, by, filters] of SCHEMES) {
-  test(`functions of a ${type} prune ranges of ${by || 'the column'}`, async (context) => {
+  test(`conditions on functions of a ${type} column prune RANGE partitions by ${by || 'the column'}`, async (context) => {
     const sql = await SqlHarness.open();
     context.after(() => sql.close());
     await sql.query('create database pruned');

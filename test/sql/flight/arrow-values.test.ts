@@ -60,7 +60,7 @@ it('ENUM values become Arrow strings', async () => {
   assert.deepEqual(await thereAndBack(fieldTypes.enum(['x', 'y']), [2, null, 1]), ['y', null, 'x']);
 });
 
-it('a VECTOR becomes a list of floats, which arrives as the text of a vector', async () => {
+it('a VECTOR becomes a list of floats, and such a list is converted back to a vector literal', async () => {
   const texts = ['[1,-2.5]', null, '[]', '[3]'];
   assert.deepEqual(
     await thereAndBack(

@@ -53,7 +53,7 @@ it('a query stalls when its result buffer is full, and resumes when the client r
   assert.equal(result.isStalled, false);
 });
 
-it('all rows arrive in their order', async () => {
+it('the reader of a Flight SQL result receives all rows in order', async () => {
   const result = open();
   const [, values] = await Promise.all([make(result, 100), readAll(result)]);
   assert.deepEqual(values, numbers);

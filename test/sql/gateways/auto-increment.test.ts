@@ -32,7 +32,7 @@ async function elapsedMs(session: GatewaySession, sql: string): Promise<number> 
   return gateways.world.queue.nowMs - startedMs;
 }
 
-test('a gateway skips the ids that another one has inserted, replaced or assigned', async () => {
+test('a gateway skips the AUTO_INCREMENT ids that another one has inserted, replaced or assigned', async () => {
   await create('skipped');
   assert.equal(await generate(left, 'skipped'), 1);
   await right.query('INSERT INTO skipped VALUES (2, 0)');
@@ -80,7 +80,7 @@ test('at shutdown, a gateway does not release an AUTO_INCREMENT range that holds
   assert.ok((await generate(left, 'returned')) > 3);
 });
 
-test('a copying ALTER TABLE continues after the ids of all gateways', async () => {
+test('after a copying ALTER TABLE, AUTO_INCREMENT continues above the ids that any gateway has used', async () => {
   await create('copied');
   await generate(left, 'copied');
   const high = await generate(right, 'copied');

@@ -10,7 +10,7 @@ const SET_UP = [
   'INSERT INTO d.t (v) VALUES (0), (0), (0), (0), (0)',
 ];
 
-test('the process list shows the running batch, and KILL reports the committed ones', async () => {
+test('a BATCH statement shows its current batch in the process list, and reports committed batches if killed', async () => {
   const { a, world, close } = await openTwoGateways();
   const [session, other] = [await a.login('root'), a.session()];
   for (const sql of [...SET_UP, 'BEGIN', 'SELECT * FROM d.t WHERE id = 4 FOR UPDATE']) await other.query(sql);

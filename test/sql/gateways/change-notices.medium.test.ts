@@ -41,7 +41,7 @@ async function openIdleGateways(pd: { hasNotices: boolean }) {
   return { world, b, timed, hasAccount };
 }
 
-test('an idle gateway sends at most two requests a second and keeps its lease', async () => {
+test('an idle gateway sends at most two requests a second and keeps its schema lease', async () => {
   const { world, b } = await openIdleGateways({ hasNotices: true });
   const before = b.requests();
   await world.run(IDLE_SECONDS * 1000);

@@ -45,7 +45,7 @@ test('ADD COLUMN on one gateway does not restore an index that another gateway d
     assert.ok(timestamps > 5, `the change took ${timestamps} timestamps`);
   }));
 
-test('DDL keeps waiting for the other gateway while reads fail on its own gateway', () =>
+test('DDL keeps waiting for another gateway to load the new schema while reads fail on its own gateway', () =>
   withTable(async ({ world, a, b }) => {
     b.storage.hold();
     const added = a.session().start('ALTER TABLE d.t ADD COLUMN c INT');

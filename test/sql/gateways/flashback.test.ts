@@ -34,7 +34,7 @@ test('both gateways can use a recovered table, and only one of two FLASHBACK sta
   await close();
 });
 
-test('a flashback to a time waits for a writer on the other gateway, and undoes its change too', async () => {
+test('FLASHBACK TABLE TO TIMESTAMP waits for a writer on the other gateway, and undoes its change too', async () => {
   const { world, a, b, close } = await openTwoGateways();
   const [left, right] = [a.session(), b.session()];
   await run(left, TABLE);
@@ -48,7 +48,7 @@ test('a flashback to a time waits for a writer on the other gateway, and undoes 
   await close();
 });
 
-test('an account sees and recovers only what it may read and create', async () => {
+test('an account can list and recover only the dropped tables that it may read and create', async () => {
   const { a, close } = await openTwoGateways();
   const root = a.session();
   await run(

@@ -78,7 +78,7 @@ test("an update of a parent's non-key column neither waits for a child insert no
   await expect('7,2', b, 'COMMIT', 'SELECT stock, (SELECT COUNT(*) FROM line) FROM product WHERE id = 1');
 });
 
-test('the deletion of a parent and a new child wait for each other', async () => {
+test('of a concurrent parent DELETE and child INSERT, the later one waits and then fails the foreign key check', async () => {
   await expect('', a, 'BEGIN', 'INSERT INTO line VALUES (1, 1)');
   const deleted = await waiting(b, 'DELETE FROM product WHERE id = 1');
   await expect('', a, 'COMMIT');
@@ -117,7 +117,7 @@ test('changing only the letter case of a parent key succeeds if a child row alre
   await expect('', a, "INSERT INTO label VALUES (1, 'A')", "UPDATE product SET code = 'A' WHERE id = 1");
 });
 
-test('prepared XA transactions share a parent, which cannot be deleted meanwhile', async () => {
+test('prepared XA transactions can reference the same parent row, which cannot be deleted meanwhile', async () => {
   await expect('', a, "XA START 'a'", 'INSERT INTO line VALUES (1, 1)', "XA END 'a'", "XA PREPARE 'a'");
   await expect('', b, "XA START 'b'", 'INSERT INTO line VALUES (2, 1)', "XA END 'b'", "XA PREPARE 'b'");
   await expect('', b, "XA ROLLBACK 'b'");

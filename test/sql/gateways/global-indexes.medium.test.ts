@@ -54,7 +54,7 @@ for (const [action, state] of [
   ['DROP PARTITION old', 'synced'],
   ['EXCHANGE PARTITION old WITH TABLE d.spare', 'rollback done'],
 ] as const) {
-  test(`writes continue during ${action}, and another gateway ends the job without leaving keys`, async () => {
+  test(`writes continue during ${action}, and another gateway ends the stalled DDL job without leaking keys`, async () => {
     const workload = new GlobalIndexWorkload('d', KEY_LAYOUTS[0], 1000);
     await using gateways = await open([
       ...workload.create(),
@@ -98,7 +98,7 @@ for (const [kind, partitions] of [
   ['an ordinary', ''],
   ['a local', 'PARTITION BY HASH (p) PARTITIONS 2'],
 ]) {
-  test(`${kind} unique index stays complete if a duplicate in a later window is deleted during the backfill`, async () => {
+  test(`${kind} unique index stays complete if a duplicate in a later batch is deleted during the backfill`, async () => {
     await using gateways = await open([
       `CREATE TABLE d.t (id INT, p INT, v INT, PRIMARY KEY (id, p)) ${partitions}`,
       `INSERT INTO d.t VALUES ${Array.from({ length: 2101 }, (_, i) => `(${i}, 1, ${i % 2100})`)}`,
@@ -156,7 +156,7 @@ test('GLOBAL creates a local index with a warning until all gateways are upgrade
 });
 
 for (const isTikvOnly of [false, true]) {
-  test(`stores aggregate the entries of global indexes, and BATCH uses them${isTikvOnly ? ', in the TiKV-only mode' : ''}`, async () => {
+  test(`stores aggregate the entries of global indexes, and BATCH statements use such indexes${isTikvOnly ? ', in the TiKV-only mode' : ''}`, async () => {
     const stores = await Stores.open({ seed: 7, stores: 1, segmentBytes: 64 << 20, isTikvOnly });
     const { session } = await openGateway(stores, stores.client(), [
       'CREATE DATABASE d',

@@ -24,7 +24,7 @@ test('open sessions of the other gateway gain and lose privileges within a secon
   await close();
 });
 
-test('grants made on two gateways add up', async () => {
+test('an account has the privileges of GRANT statements that ran on two different gateways', async () => {
   const { a, b, close } = await openTwoGateways();
   const [left, right] = [a.session(), b.session()];
   await left.query('CREATE USER app@localhost');

@@ -44,7 +44,7 @@ test('the rows of a table that is being filled and is not yet visible are kept w
   await close();
 });
 
-test('another gateway deletes the rows of a gateway that is gone, which then cannot publish the table', async () => {
+test('if a gateway is lost while it fills a hidden table, another deletes the rows, and the first cannot publish it', async () => {
   const { world, a, b, finish, close } = await startFilling();
   a.storage.hold();
   await world.run(70_000);

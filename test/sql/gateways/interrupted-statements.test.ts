@@ -73,7 +73,7 @@ for (const sql of STATEMENTS) {
   });
 }
 
-test('KILL QUERY ends a consistent read inside a transaction, and the transaction stays', async () => {
+test('KILL QUERY ends a consistent read inside a transaction, and the transaction stays open', async () => {
   const fixture = await open(['BEGIN', 'SELECT v FROM d.t WHERE id = 1']);
   const kill = () => fixture.world.settle(run(fixture.other, `KILL QUERY ${fixture.session.connectionId}`));
   await endsWith(fixture, 'SELECT v FROM d.t', 1317, kill);

@@ -7,7 +7,7 @@ import { inTransaction } from '../../../sql/index.ts';
 import { isSameLease, type JobLease } from '../../../sql/schema/catalog/job-lease.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('a lease lasts while its owner is registered or until it expires, and a new owner fences the old one', async () => {
+test('a background job lease lasts while its owner is registered or until it expires, and a new owner fences the old one', async () => {
   const { world, a, b } = await openTwoGateways();
   const acquire = (found: JobLease | undefined): Promise<JobLease | undefined> =>
     world.settle(inTransaction(a.storage, (transaction) => a.layer.catalog.leases.acquire(transaction, found)));
@@ -23,7 +23,7 @@ test('a lease lasts while its owner is registered or until it expires, and a new
   await world.settle(a.layer.close());
 });
 
-test('the occurrences of a slow event do not overlap on two gateways', async () => {
+test('the runs of a slow scheduled event do not overlap on two gateways', async () => {
   const { world, a, close } = await openTwoGateways();
   const session = a.session();
   await session.query('CREATE DATABASE d');

@@ -7,7 +7,7 @@ import { openGateway, run } from './gateway-over-stores.ts';
 
 const ROWS = 3000;
 
-test('ADD INDEX ingests its entries while rows change, and still finds duplicates', async () => {
+test('ADD INDEX bulk loads its entries while rows change, and still finds duplicates', async () => {
   const stores = await Stores.open({ seed: 7, stores: 3, segmentBytes: 4 << 20 });
   const { world } = stores;
   const client = stores.client();

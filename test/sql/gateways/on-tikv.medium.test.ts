@@ -31,7 +31,7 @@ test('an index key above the limit of TiKV fails with error 1071, and not as a d
   await assert.rejects(query('ALTER TABLE plain ADD KEY (s)'), error);
 });
 
-test('the rows that a failed statement has copied are left to garbage collection', async () => {
+test('on TiKV, the rows that a failed DDL statement has copied are left to garbage collection', async () => {
   const rows = Array.from({ length: 1100 }, (_, i) => `(${i}, ${i === 1099 ? 1000 : 1})`);
   const { stores, storage, wire, query } = await open([
     'CREATE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY LIST (id DIV 1099) (PARTITION p VALUES IN (0, 1))',
@@ -54,7 +54,7 @@ test('the rows that a failed statement has copied are left to garbage collection
   assert.equal(await stored(), rows.length);
 });
 
-test('wide rows that are found through an index or a list are read a few at a time', async (context) => {
+test('wide rows that are found through an index or an IN list are read a few at a time', async (context) => {
   const ids = Array.from({ length: 60 }, (_, i) => i);
   const { query } = await open([
     'CREATE TABLE t (id INT PRIMARY KEY, k INT, v INT, body LONGBLOB, KEY (k))',

@@ -9,7 +9,7 @@ async function isBound(session: GatewaySession): Promise<boolean> {
   return (await session.query('SELECT @@last_plan_from_binding'))[0]?.[0] === '1';
 }
 
-test('a global binding reaches running gateways and those that start later', async () => {
+test('a global plan binding takes effect on running gateways and those that start later', async () => {
   const { a, b, open, close, world } = await openTwoGateways();
   const [left, right] = [a.session(), b.session()];
   await left.query('CREATE DATABASE d');

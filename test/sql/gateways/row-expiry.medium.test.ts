@@ -64,7 +64,7 @@ test('a TTL job deletes expired rows with every kind of primary key, and runs on
   assert.deepEqual((await history()).sort(), finished.sort());
 });
 
-test('DATETIME values are in the global time zone, triggers fire, and jobs repeat', async (t) => {
+test('TTL jobs read DATETIME values in the global time zone, fire triggers, and run repeatedly', async (t) => {
   const { world, rows, run } = await open(t);
   await run(
     "SET GLOBAL time_zone = 'Asia/Tokyo', SESSION time_zone = 'Asia/Tokyo'",
@@ -97,7 +97,7 @@ test('a DATETIME does not expire early when the clocks were put forward within t
   assert.deepEqual(await rows('SELECT id FROM t'), ['2']);
 });
 
-test('another gateway resumes the job, and a row that was updated after the scan stays', async (t) => {
+test('another gateway resumes an interrupted TTL job, and a row that was updated after the scan is not deleted', async (t) => {
   const { world, a, b, open: openGateway, rows, run, startSlowJob } = await open(t);
   await startSlowJob(8);
   await run('UPDATE t SET at = NOW() WHERE id = 7');
@@ -122,7 +122,7 @@ test('the TTL condition is checked again when a row is deleted', async (t) => {
   assert.match((await history()).join(), /^t finished \d 5 0$/);
 });
 
-test('a change of the TTL cancels the job', async (t) => {
+test('changing the TTL of a table cancels its running expiry job', async (t) => {
   const { world, rows, run, startSlowJob, history } = await open(t);
   await startSlowJob(20);
   for (const change of ['TTL = at + INTERVAL 1 YEAR', 'REMOVE TTL']) {
@@ -206,7 +206,7 @@ test('the TTL clause is ignored with a warning while an older gateway runs', asy
   assert.deepEqual(await rows('SELECT * FROM mysql.tidb_ttl_table_status'), []);
 });
 
-test('a fractional interval is refused, and one from an earlier version deletes nothing', async (t) => {
+test('a fractional TTL interval is refused, and one from an earlier version deletes nothing', async (t) => {
   const { world, rows, run } = await open(t);
   await run('CREATE TABLE t (at DATETIME) /*T![ttl] TTL = at + INTERVAL 0.4 MONTH */');
   assert.match((await rows('SHOW WARNINGS')).join(), /only with a whole number/);

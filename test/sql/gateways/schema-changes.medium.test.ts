@@ -132,7 +132,7 @@ test('a gateway whose lease expired without a schema change renews it, and its t
     assert.deepEqual(await a.session().query('SELECT id FROM d.t'), [['1']]);
   }));
 
-test('a transaction fails with 8027 if another gateway has locked its table while the lease was expired', () =>
+test('a transaction fails with 8027 if another gateway has locked its table while its schema lease was expired', () =>
   withTable(async (gateways) => {
     const left = gateways.a.session();
     const right = await evictedWithTransaction(gateways);
@@ -142,7 +142,7 @@ test('a transaction fails with 8027 if another gateway has locked its table whil
     assert.deepEqual(await left.query('SELECT id FROM d.t'), []);
   }));
 
-test('a transaction fails with 8027 if its user lock expired with the lease', () =>
+test('a transaction fails with 8027 if its GET_LOCK lock expired with the lease of its gateway', () =>
   withTable(async (gateways) => {
     const right = await evictedWithTransaction(gateways, "SELECT GET_LOCK('job', 0)");
     const committed = right.start('COMMIT');

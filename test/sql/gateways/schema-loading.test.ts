@@ -34,7 +34,7 @@ function describe(databases: ReadonlyMap<string, CatalogDatabase>): string[] {
   return lines.sort();
 }
 
-test('the newest and earlier schemas equal the stored ones, and unchanged tables are not read again', async () => {
+test('a gateway loads current and past schemas correctly, without reloading unchanged table definitions', async () => {
   const gateways = await openTwoGateways();
   const { world, a, b } = gateways;
   const { catalog } = b.layer;

@@ -11,7 +11,7 @@ import { Stores } from '../../tikv-lite/client/stores.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('generated ids use one shard per transaction and all shards overall, and gateways never repeat a counter', async () => {
+test('sharded ids have one shard prefix per transaction, use all prefixes, and stay unique without the prefix', async () => {
   const gateways = await openTwoGateways();
   const sessions = [gateways.a.session(), gateways.b.session()] as const;
   const [session] = sessions;

@@ -7,7 +7,7 @@ import { openTwoGateways } from './two-gateways.ts';
 const rowsOf = (count: number, from: number): string =>
   `INSERT INTO d.t VALUES ${Array.from({ length: count }, (_, i) => `(${from + i}, ${i % 5})`).join()}`;
 
-test('rows written through two gateways are counted together', async () => {
+test('rows written through two gateways are added up in the table statistics', async () => {
   const { world, a, b, close } = await openTwoGateways();
   const [left, right] = [a.session(), b.session()];
   for (const sql of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY, k INT, KEY (k))'])

@@ -149,10 +149,10 @@ test('in one region, every transaction commits with one request and one Raft ent
   assert.deepEqual(await measure(), ONE_REGION);
 });
 
-test('with rows and indexes in different regions of one store, no statement needs more round trips', async () => {
+test('putting rows and indexes in different regions of one store adds no round trips to any statement', async () => {
   assert.deepEqual(await measure(1), ONE_STORE);
 });
 
-test('with rows and indexes on different stores, ranges are validated with a request of their own', async () => {
+test('with rows and indexes on different stores, validating locked key ranges takes an extra request', async () => {
   assert.deepEqual(await measure(2), TWO_STORES);
 });

@@ -163,7 +163,7 @@ for (const verb of ['PREPARE', 'COMMIT', 'ROLLBACK']) {
   });
 }
 
-test('a deadlock rolls the transaction back, and it cannot be prepared or go on', async () => {
+test('a deadlock rolls an XA transaction back, after which it cannot be prepared or continued', async () => {
   const { world, one, other, close } = await open();
   await run(other, 'SET innodb_lock_wait_timeout = 50', 'BEGIN', 'UPDATE d.t SET v = 2 WHERE id = 2');
   await run(other, 'INSERT INTO d.t VALUES (3, 2), (4, 2)');
@@ -182,7 +182,7 @@ test('a deadlock rolls the transaction back, and it cannot be prepared or go on'
   await close();
 });
 
-test('a prepared XA transaction that stays attached to its session covers temporary tables and survives a disconnect', async () => {
+test('a prepared XA transaction that stays attached to its session includes temporary table writes and survives a disconnect', async () => {
   const { a, one, other, close } = await open();
   await one.query('CREATE TEMPORARY TABLE d.own (id INT)');
   for (const verb of ['ROLLBACK', 'COMMIT']) {
@@ -210,7 +210,7 @@ test('the global read lock blocks XA COMMIT', async () => {
   await close();
 });
 
-test('with stores of an earlier version, XA PREPARE warns and stays on its gateway', async () => {
+test('with stores of an earlier version, XA PREPARE warns that only its gateway holds the transaction', async () => {
   const { a, one, other, close } = await open();
   a.storage.keepsPrepared = false;
   await prepare(one);
@@ -247,7 +247,7 @@ test('an XA transaction that stays prepared for long is reported to the operator
   await close();
 });
 
-test('the entries of a dropped index are kept while a prepared transaction has locks among them', async () => {
+test('the entries of a dropped index are kept while a prepared transaction holds locks on some of them', async () => {
   const { world, b, one, other, close } = await open();
   await run(one, 'CREATE TABLE d.u (id INT PRIMARY KEY, k INT UNIQUE, v INT)', 'INSERT INTO d.u VALUES (1, 1, 0)');
   await run(one, "XA START 'x'", 'UPDATE d.u SET k = 2 WHERE k = 1', "XA END 'x'", "XA PREPARE 'x'");

@@ -144,7 +144,7 @@ for (const change of [
   'RENAME TABLE t TO x, t2 TO t, x TO t2',
 ]) {
   for (const read of ['SELECT * FROM t', 'SELECT rows_of_t()']) {
-    test(`a read, ${change}, a write and ${read} end in a deadlock that rolls back`, async () => {
+    test(`if ${change} runs between a read and a write of a transaction, ${read} rolls it back with 1213`, async () => {
       await writer.query('CREATE TABLE t2 LIKE t');
       await writer.query(
         'CREATE FUNCTION IF NOT EXISTS rows_of_t() RETURNS INT READS SQL DATA BEGIN DECLARE n INT; SELECT COUNT(*) INTO n FROM t; RETURN n; END',

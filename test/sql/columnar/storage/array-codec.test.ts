@@ -76,7 +76,7 @@ test('byte strings round-trip, repetitive ones shrink, and random ones barely gr
   roundTrip(Buffer.concat([noise, Buffer.alloc(90_000), noise]));
 });
 
-test('an array that is larger than the codec workspace round-trips', () => {
+test('an array that is larger than the scratch buffer of the codec round-trips', () => {
   roundTrip(Buffer.alloc(17 << 20, 'a line of text. '));
 });
 
@@ -88,7 +88,7 @@ test('LZ4 blocks follow the published format', () => {
   assert.equal(Buffer.from(reader.copyOf(to, 28)).toString(), 'abcabcabcabcabcabcabcab12345');
 });
 
-test('the checksum is XXH32', () => {
+test('the checksum function returns the values of the XXH32 algorithm', () => {
   const checksums = ['', 'abcd', 'The quick brown fox jumps over the lazy dog.'].map(
     (text) => ChunkReader.of(Buffer.from(text)).checksum() >>> 0,
   );

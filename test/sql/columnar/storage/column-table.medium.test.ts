@@ -76,7 +76,7 @@ describe('columnar replicas', () => {
     }
   });
 
-  it('columnar replicas serve no read before their base timestamp or above their resolved ts', () => {
+  it('columnar replicas serve no read older than their initial load or newer than the changes they have applied', () => {
     const table = tableOf([fieldTypes.int()]);
     const copy = replicaOf(table, ts(10));
     follow(copy, [changeOf(table, 1, [1], ts(12))]);
@@ -119,7 +119,7 @@ describe('columnar replicas', () => {
     assert.deepEqual(last[7], [8, -1, 'new']);
   });
 
-  it('columnar replicas merge small sealed blocks without changing historical reads', () => {
+  it('columnar replicas merge small immutable blocks without changing historical reads', () => {
     const first = tableOf([fieldTypes.int()]);
     const copy = replicaOf(first, ts(0));
     const types = [fieldTypes.int()];
@@ -153,7 +153,7 @@ describe('columnar replicas', () => {
     );
   });
 
-  it('columnar replicas seal blocks early if large JSON documents fill them', () => {
+  it('columnar replicas start a new block early if large JSON documents fill the current one', () => {
     const table = tableOf([fieldTypes.json()]);
     const copy = new ColumnTable(table, ts(0), { ...memoryStorage(), partBytes: 100_000 });
     const document = (handle: number): Json => new Json(new Map([['lines', [handle, 'x'.repeat(30_000)]]]));

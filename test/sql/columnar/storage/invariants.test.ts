@@ -27,13 +27,13 @@ function sealedBlock(length = 2): SealedBlock {
   return { segment, removals: new Removals() };
 }
 
-test('a change at the resolved timestamp fails an assertion', () => {
+test('a row change at a timestamp that was already declared complete fails an assertion', () => {
   const replica = replicaWithTwoRows();
   follow(replica, [changeOf(table, 3, [30], ts(2))]);
   assert.throws(() => replica.resolve(ts(3)), /AssertionError: changes are applied in commit order/);
 });
 
-test('a wrong row count fails an assertion at the next change', () => {
+test('a replica row count that differs from the sum over its blocks fails an assertion at the next change', () => {
   const replica = replicaWithTwoRows();
   replica.rows++;
   follow(replica, [changeOf(table, 1, undefined, ts(3))]);
@@ -50,7 +50,7 @@ test('merging two live rows with the same key fails an assertion', () => {
   assert.throws(() => mergeBlocks([sealedBlock(), sealedBlock()], options), /AssertionError: a key has at most one/);
 });
 
-test('merging a segment with a removal beyond its rows fails an assertion', () => {
+test('merging a segment that marks a row beyond its end as deleted fails an assertion', () => {
   const block = sealedBlock();
   block.removals.add(2, 0);
   assert.throws(() => mergeBlocks([block], options), /AssertionError: .* exactly the live rows/);
