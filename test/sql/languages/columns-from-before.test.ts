@@ -16,7 +16,7 @@ const packed = join(
   ...['..', '..', '..', '..', 'test', 'sql', 'languages', 'columns-from-before'],
 );
 
-test('columns of an earlier version keep their sort order until a rebuild applies their language collation', async () => {
+test('columns created before Shoal had language-specific collations keep their order until rebuilt', async () => {
   const dataDir = await unpackDirectory(packed);
   let db = await Shoal.create({ dataDir });
   const words = async (sql: string): Promise<unknown[]> => (await db.query<{ w: string }>(sql)).rows.map(({ w }) => w);

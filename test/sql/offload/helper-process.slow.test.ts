@@ -125,7 +125,7 @@ describe('a query worker process', () => {
     }
   });
 
-  it('a query worker takes over a query that meets a large geometry, even after rows were sent', async () => {
+  it('a query that meets a large geometry moves to a worker process, even after rows were sent', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const [first, other] = [await plain.connect({ multipleStatements: true }), await plain.connect()];
     const line = (points: number, y: number): string =>

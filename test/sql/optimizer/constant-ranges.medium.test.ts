@@ -34,7 +34,7 @@ test('LAST_INSERT_ID() and user variables allow a range scan unless the statemen
   assert.deepEqual(chained, ['["400"]']);
 });
 
-test('a range excludes the values of an IN list that are outside it', async () => {
+test('with both an IN list and a range on an indexed column, only the values in the range are read', async () => {
   await checker.examines(2, 'SELECT * FROM doc WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8) AND id > 6');
   await checker.examines(1, 'SELECT * FROM doc WHERE twice IN (2, 4, 6, 8, 10) AND twice BETWEEN 5 AND 7');
   await checker.examines(1, 'SELECT * FROM doc WHERE voided IN (100, 200, 300, NULL) AND voided < 200 ORDER BY voided');
@@ -46,7 +46,7 @@ test('IS NOT NULL on an indexed column uses a range scan', async () => {
   await checker.agrees('SELECT id FROM doc WHERE NOT (voided IS NOT NULL)');
 });
 
-test('the expression of an indexed generated column uses the index', async () => {
+test('a condition that repeats the expression of an indexed generated column uses that index', async () => {
   await checker.examines(4, "SELECT id FROM doc WHERE j->>'$.sku' = 's77'");
   assert.deepEqual(await checker.rows("SELECT id FROM doc WHERE j->>'$.sku' = 's77'"), ['["154"]']);
   await checker.examines(4, "SELECT id FROM doc WHERE sku = 'S77' COLLATE utf8mb4_bin");
@@ -61,7 +61,7 @@ test('the expression of an indexed generated column uses the index', async () =>
   await checker.agrees('SELECT id * 2 FROM doc WHERE id < 5 GROUP BY id * 2 ORDER BY id * 2');
 });
 
-test('a constant false condition reads no rows, and its cached plan stays correct when it is true', async () => {
+test('a false constant condition reads no rows, and the cached plan works when new values make it true', async () => {
   const report = (condition: string): string =>
     `SELECT * FROM (SELECT voided, COUNT(*) FROM doc GROUP BY voided) report WHERE ${condition}`;
   for (const value of [0, 1, 0]) await checker.examines(value * 400, report(`${value} = 1`));

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 // This is no corpus case, because MySQL finds these rows only without the index.
-it('finds in an index all the BIGINT values that convert to one DOUBLE', async (context) => {
+it('an index lookup by a DOUBLE finds all the BIGINT values that convert to that DOUBLE', async (context) => {
   const sql = await SqlHarness.open();
   context.after(() => sql.close());
   for (const statement of [

@@ -45,7 +45,7 @@ test('a selective join runs before the outer joins, views and subqueries that ar
   await checker.agrees('SELECT o.id FROM sold o JOIN buyer c ON c.id = o.zone WHERE c.town = 7');
 });
 
-test('a join on the optional side of an outer join makes it an inner join', async () => {
+test('a LEFT JOIN becomes an inner join if a later join rejects NULLs from its right table', async () => {
   const from = 'FROM buyer a LEFT JOIN sale s ON s.buyer = a.id AND s.id < 4';
   await allExamine(20, [
     `SELECT a.id ${from} JOIN buyer b ON b.id = s.total`,
@@ -55,7 +55,7 @@ test('a join on the optional side of an outer join makes it an inner join', asyn
   await checker.agrees(`SELECT a.id ${from} WHERE NOT EXISTS (SELECT 1 FROM buyer WHERE town = s.shop)`);
 });
 
-test('a join does not read the keys that cannot match', () =>
+test('a join skips the index entries that cannot match, such as NULL join keys', () =>
   allExamine(25, [
     'SELECT s.id FROM sale s JOIN buyer b ON b.id = s.buyer WHERE s.buyer = 8 OR s.buyer IS NULL',
     'SELECT id FROM sale WHERE buyer IS NULL AND buyer IN (SELECT id FROM buyer)',

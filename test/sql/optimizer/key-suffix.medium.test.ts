@@ -71,7 +71,7 @@ test('an index delivers the order of unsigned primary keys on both sides of 2^63
   }
 });
 
-test('every kind of condition on the primary key gives the same rows through an index', async () => {
+test('every kind of primary key condition returns the correct rows when a secondary index is scanned', async () => {
   const conditions = [
     ...['<', '<=', '>', '>=', '<>'].flatMap((operator) =>
       ['-1', '599.5', `${HIGH - 1n}`, `${HIGH}`, `${2n * HIGH - 1n}`, '1e30', 'NULL'].map(
@@ -91,7 +91,7 @@ test('every kind of condition on the primary key gives the same rows through an 
   }
 });
 
-test('a loose index scan skips the NULLs before the first groups', async () => {
+test('a loose index scan skips the NULL entries at the start of the index', async () => {
   await checker.run('CREATE TABLE sparse AS SELECT id, IF(id % 4 = 0, id, NULL) AS tag FROM plain_ids');
   await checker.rows('ALTER TABLE sparse ADD PRIMARY KEY (id), ADD KEY (tag)');
   await checker.rows('ANALYZE TABLE sparse');

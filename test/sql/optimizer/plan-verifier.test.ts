@@ -37,6 +37,6 @@ describe('the plan verifier', () => {
   });
 
   for (const [title, plan, message] of FAULTS)
-    it(`the plan verifier reports ${title}`, () =>
+    it(`the plan verifier rejects an optimizer rewrite with this fault: ${title}`, () =>
       assert.throws(() => verifyRewrite('tested', original, plan), message));
 });

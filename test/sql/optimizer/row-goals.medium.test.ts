@@ -42,12 +42,12 @@ test('a cached plan is replaced when its LIMIT grows', async () => {
   await checker.examines(20, page(1));
 });
 
-test('a locking join reads its driving table in order', async () => {
+test('a join with ORDER BY … LIMIT 1 FOR UPDATE uses index order and examines few rows', async () => {
   const next = 'SELECT s.id FROM sale s JOIN buyer b ON b.id = s.buyer WHERE s.shop = 1 ORDER BY s.at, s.id LIMIT 1';
   await checker.examines(40, `${next} FOR UPDATE OF s SKIP LOCKED`);
 });
 
-test('partitions are read in order', async () => {
+test('ORDER BY … LIMIT on a partitioned table uses index order and examines few rows', async () => {
   await checker.run('BEGIN');
   await checker.run('INSERT INTO hashed (id, buyer, shop, code) VALUES (2000, 1, 1, 9999), (2001, 1, 1, NULL)');
   await allExamine(40, [
@@ -67,7 +67,7 @@ test('partitions are read in order', async () => {
   await checker.run('ROLLBACK');
 });
 
-test('MIN and MAX read the first matching row', async () => {
+test('MIN and MAX of an indexed column stop reading at the first matching row', async () => {
   await allExamine(30, [
     "SELECT MAX(at), MIN(at) FROM sale WHERE shop = 1 AND at < '2024-02-01'",
     'SELECT MAX(at), MIN(at) FROM sale WHERE shop = 1',

@@ -80,7 +80,7 @@ test('a multi-valued index serves the branches of an OR', async () => {
   await checker.agrees(`SELECT id FROM doc WHERE ${tagged('7')} OR JSON_CONTAINS(j->'$.tags', '[]')`);
 });
 
-test('a comparison of MATCH uses the full-text index if it rejects rows without relevance', async () => {
+test('MATCH … > 0 uses the full-text index, and other comparisons of MATCH return the right row counts', async () => {
   const matching = (comparison: string): string =>
     `SELECT id FROM doc WHERE MATCH (body) AGAINST ('word77') ${comparison}`;
   assert.match(await checker.plan(matching('> 0')), /rows=10\b/);

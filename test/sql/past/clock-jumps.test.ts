@@ -42,7 +42,7 @@ async function open() {
   return { clock, store, storage, timestampMs, jump };
 }
 
-test('timestamps that are far ahead advance with the monotonic clock until the wall clock has caught up', async () => {
+test('transaction timestamps advance with the monotonic clock while the wall clock is far behind them', async () => {
   const { clock, timestampMs, jump } = await open();
   await jump();
   const before = await timestampMs();
@@ -69,7 +69,7 @@ test('the locks of a long transaction do not expire while timestamps are ahead o
   await storage.close();
 });
 
-test('a GC barrier lives for its TTL whatever the wall clock does', () => {
+test('a hold on garbage collection (GC barrier) lasts for its TTL even if the wall clock jumps', () => {
   const clock = new HandClock();
   const barriers = new BarrierClock(clock);
   const ts = 1n as never;
@@ -83,7 +83,7 @@ test('a GC barrier lives for its TTL whatever the wall clock does', () => {
   assert.equal(live(), 0);
 });
 
-test('AS OF adjusts times after a clock jump, refuses times within it, and leaves earlier ones unchanged', async (t) => {
+test('AS OF TIMESTAMP reads correctly before and after a clock jump, and refuses times during the jump', async (t) => {
   const { clock, storage, jump } = await open();
   const sql = await SqlHarness.open(storage, { ...realEnv, clock });
   t.after(() => sql.close());
@@ -111,7 +111,7 @@ test('AS OF adjusts times after a clock jump, refuses times within it, and leave
   await assert.rejects(idsAt(during), { errno: 8135, message: /timestamps were 86400 s ahead of the clock/ });
 });
 
-test('a brief backward jump of the wall clock is not kept in the clock history', async () => {
+test('a brief backward jump of the wall clock is not kept in the stored list of clock jumps', async () => {
   const { clock, storage } = await open();
   const history = new ClockHistory(clock, storage);
   await history.observe();

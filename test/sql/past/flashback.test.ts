@@ -19,7 +19,7 @@ async function open(t: TestContext) {
   return { ...server, warnings };
 }
 
-test('FLASHBACK recovers a dropped table with its counter, triggers and statistics, and GC leaves it alone', async (t) => {
+test('FLASHBACK recovers a dropped table with AUTO_INCREMENT, triggers and statistics, and GC keeps it', async (t) => {
   const { run, check, pass, start } = await open(t);
   await run('ANALYZE TABLE t UPDATE HISTOGRAM ON v');
   const shown = await run('SHOW CREATE TABLE t');
@@ -46,7 +46,7 @@ test('FLASHBACK recovers partitions, hidden row ids and spatial indexes', async 
   await check('SELECT COUNT(*) FROM g FORCE INDEX (at) WHERE MBRIntersects(at, POINT(1, 1))', '1');
 });
 
-test('TRUNCATE is undone in place while the table is empty, and otherwise under another name', async (t) => {
+test('FLASHBACK undoes TRUNCATE in place if the table is still empty, and otherwise needs a new name', async (t) => {
   const { run, check, fails, pass, warnings } = await open(t);
   await check(
     "TRUNCATE t; FLASHBACK TABLE t; INSERT INTO t (v) VALUES ('fig'); SELECT MAX(id), COUNT(*) FROM t",

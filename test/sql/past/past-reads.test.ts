@@ -233,7 +233,7 @@ test('tidb_read_staleness does not apply to the queries of a trigger', async () 
   assert.deepEqual(await values('SELECT v FROM counted'), [2]);
 });
 
-test('a local time that has occurred twice means the later instant, unless it has an offset', async (t) => {
+test('a historical read at an ambiguous local time uses the later instant, unless an offset is given', async (t) => {
   const { run, pass, check } = await openClockedServer(t);
   await pass(Date.UTC(2026, 9, 25, 0, 10) - Date.UTC(2026, 0, 1));
   await run("SET GLOBAL tidb_gc_life_time = '24h'; SET time_zone = 'Europe/Berlin'");

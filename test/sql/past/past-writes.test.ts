@@ -47,7 +47,7 @@ test('AS OF TIMESTAMP returns historical rows through every access path, with an
   }
 });
 
-test('CREATE TABLE copies a dropped table, also in a procedure and with a placeholder for the time', async (t) => {
+test('CREATE TABLE with AS OF copies a dropped table, also in a procedure or with the time as a parameter', async (t) => {
   const { run, check } = await open(t);
   await run(`DROP TABLE t; CREATE TABLE t SELECT id, v FROM ${OLD}`);
   assert.match((await run('SHOW CREATE TABLE t')).join(), /`v` int DEFAULT '7' COMMENT 'old'/);
@@ -70,7 +70,7 @@ test('a write with AS OF fails for system or temporary tables, under tidb_snapsh
   await fails(`REPLACE INTO t SELECT * FROM ${OLD}`, 9006);
 });
 
-test('SHOW and information_schema describe the schema of tidb_snapshot', async (t) => {
+test('SHOW and information_schema describe the schema as it was at the time set in tidb_snapshot', async (t) => {
   const { run, check, fails } = await open(t);
   const shows = [
     'SHOW DATABASES',

@@ -39,7 +39,7 @@ test('placement options become the same placement rules as in TiDB', () => {
   assert.deepEqual(compilePolicy({ SURVIVAL_PREFERENCES: '[region, host]' }).locationLabels, ['region', 'host']);
 });
 
-test('constraint lists and dictionaries are parsed as YAML', () => {
+test('the constraints of a placement policy are parsed as a YAML list or dictionary', () => {
   const listed = (text: string) => {
     const flow = flowOf(text);
     return flow?.kind === 'list' ? flow.items : flow?.kind === 'dictionary' ? [...flow.entries] : flow;

@@ -54,7 +54,7 @@ describe('privileges of statements in every context', () => {
     });
   }
 
-  it('the privilege tests have run every kind of statement, and enough cases in each calling context', (t) => {
+  it('the privilege tests cover every statement kind, and run many cases for each way to invoke SQL', (t) => {
     t.diagnostic([...cellsRun].map(([name, count]) => `${name}: ${count}`).join(', '));
     assert.deepEqual(
       (isSampled ? cases.map(({ kind }) => kind) : STATEMENT_KINDS).filter((kind) => !kindsRun.has(kind)),

@@ -71,7 +71,7 @@ test('an account with ROLE_ADMIN cannot obtain SYSTEM_USER through a nested role
   await assert.rejects(connection.query(`GRANT outer_role TO ${name}`), { errno: 1227 });
 });
 
-test('DDL_JOBS shows no definition that SHOW CREATE would not', async () => {
+test('information_schema.DDL_JOBS hides definitions that the account may not see with SHOW CREATE', async () => {
   await root.query("CREATE PROCEDURE d.p() SELECT 'hidden'; CREATE VIEW d.v AS SELECT 'hidden'");
   await root.query("CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET @a = 'hidden'");
   const { connection } = await account('SELECT ON d.t', 'SELECT ON d.v');
@@ -103,7 +103,7 @@ test('TIDB_HOT_REGIONS names only the tables that the account may see', async (t
   assert.deepEqual(await rowsOf(await other.connect({ user: 'reader' }), names), [{ TABLE_NAME: 'seen' }]);
 });
 
-test('the definer of a routine that an earlier version stored still runs and drops it without a grant', async () => {
+test('a definer needs no grant to run or drop its routine if an earlier Shoal version created it', async () => {
   const { name, connection } = await account();
   await root.query(`CREATE DEFINER = ${name} PROCEDURE d.earlier() DO 1`);
   await assert.rejects(connection.query('CALL d.earlier()'), { errno: 1370 });
@@ -127,7 +127,7 @@ test('a function cannot turn off the binary log for its statement', async () => 
   await assert.rejects(root.query('SELECT d.unlogged()'), { errno: 1695 });
 });
 
-test('a handler can read the error of a refused SET', async () => {
+test('an EXIT HANDLER gets error 1227 from GET DIAGNOSTICS after SET GLOBAL is denied', async () => {
   const { connection } = await account('ALL ON own.*');
   await connection.query(`CREATE PROCEDURE own.handles() BEGIN
     DECLARE EXIT HANDLER FOR SQLEXCEPTION GET DIAGNOSTICS CONDITION 1 @errno = MYSQL_ERRNO;
@@ -137,7 +137,7 @@ test('a handler can read the error of a refused SET', async () => {
   assert.deepEqual(await rowsOf(connection, 'SELECT @errno AS errno'), [{ errno: 1227 }]);
 });
 
-test('lists of statements show neither passwords nor keys', async () => {
+test('the process list and statement logs hide the passwords and secret keys in SQL text', async () => {
   await root.query("SET GLOBAL slow_query_log = ON, log_output = 'TABLE'; SET long_query_time = 0");
   const [running] = await rowsOf(
     root,
@@ -184,7 +184,7 @@ test('changing which rows the TTL of a table expires needs the DELETE privilege'
   for (const change of ['ADD note TEXT', "TTL_ENABLE = 'OFF'", 'REMOVE TTL']) await alter(change);
 });
 
-test('each privilege of MySQL 8.4 allows its statement', async () => {
+test('statements that need a privilege new in MySQL 8.4 fail until that privilege is granted', async () => {
   const { name, connection } = await account('ALL ON own.*', 'CREATE USER, SESSION_VARIABLES_ADMIN ON *.*');
   const other = await account();
   for (const [privilege, sql, errno] of [
@@ -215,7 +215,7 @@ test('an administrator from MySQL 8.0 can grant the privileges of 8.4, and revok
   await assert.rejects(connection.query(`CREATE DEFINER = ${old.name} VIEW own.refused AS SELECT 1`), { errno: 1227 });
 });
 
-test('SHOW PRIVILEGES lists the dynamic privileges, which a migration then compares', async () => {
+test('SHOW PRIVILEGES lists dynamic privileges such as BACKUP_ADMIN', async () => {
   const names = (await rowsOf(root, 'SHOW PRIVILEGES')).map((row) => row['Privilege']);
   assert.ok(names.includes('BACKUP_ADMIN'));
 });

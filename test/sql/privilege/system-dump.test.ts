@@ -127,7 +127,7 @@ test("loading a dump of MariaDB's grant tables creates the accounts", async () =
   assert.equal((await column(client, 'SHOW GRANTS'))[0], 'GRANT SELECT, PROCESS ON *.* TO `maria`@`%`');
 });
 
-test('a dump needs the privileges of the account statements, and cannot create tables in mysql', async () => {
+test('loading dumped grant tables needs the privileges to manage accounts, and creates no table in mysql', async () => {
   const root = await openDump();
   await assert.rejects(root.query('CREATE TABLE own (a INT)'), { errno: 1044 });
   await root.query("CREATE USER loader IDENTIFIED BY 'x'; GRANT ALL ON mysql.* TO loader");

@@ -41,7 +41,7 @@ test('require_secure_transport refuses logins without TLS, and leaves open sessi
   await assert.rejects(root.changeUser({ user: 'root' }), { errno: 3159 });
 });
 
-test('a connection within the process counts as secure', async (t) => {
+test('require_secure_transport accepts an in-process connection without TLS', async (t) => {
   const database = await Shoal.create();
   t.after(() => database.close());
   await database.query('SET GLOBAL require_secure_transport = ON');

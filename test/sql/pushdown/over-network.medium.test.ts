@@ -9,7 +9,7 @@ import { openNetworkedCluster } from '../../tikv-lite/server/network.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { queries } from './queries.ts';
 
-test('filters, aggregates and limits run on the stores', async (context) => {
+test('filters, aggregates and limits are pushed down to the storage nodes', async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   const sql = await SqlHarness.open(cluster.storage);
   context.after(() => sql.close());

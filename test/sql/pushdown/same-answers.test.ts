@@ -24,7 +24,7 @@ for (const overWire of [false, true]) {
         assert.deepEqual(pushed, plain);
       });
     }
-    it('EXPLAIN shows which operators run on the stores', async () => {
+    it('EXPLAIN shows which operators are pushed down to the storage nodes', async () => {
       const { rows } = await ways.pushed.query("explain format=brief select b, avg(d) from t where c > 'a' group by b");
       assert.deepEqual(
         rows.map(([id, , task]) => `${id} ${task}`),

@@ -12,7 +12,7 @@ before(async () => {
 });
 after(() => sql.close());
 
-test('partitions whose ids do not ascend are each read once', async () => {
+test('a scan reads each partition once even if the internal partition ids are not in ascending order', async () => {
   await sql.query('CREATE TABLE h (id INT) PARTITION BY HASH (id) PARTITIONS 4');
   await sql.query('INSERT INTO h VALUES (1), (2), (11), (21), (6)');
   await sql.query('ALTER TABLE h ADD PARTITION PARTITIONS 2');

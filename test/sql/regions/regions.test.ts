@@ -122,7 +122,7 @@ test('SPLIT TABLE refuses invalid arguments', async () => {
   await fails('SHOW TABLE none REGIONS', 1146, "Table 'regions.none' doesn't exist");
 });
 
-test('the system tables show regions, their peers and the store', async () => {
+test('the system tables list the regions (key ranges), their replicas and the storage node', async () => {
   const regions = await rows('SELECT DISTINCT REGION_ID FROM information_schema.tikv_region_status');
   const unled = 'SELECT 1 FROM information_schema.tikv_region_peers GROUP BY REGION_ID HAVING SUM(IS_LEADER) = 0';
   while ((await rows(unled)).length > 0);

@@ -169,7 +169,7 @@ test('STOP REPLICA ends DDL that waits for a lock, and START REPLICA runs it onc
   await pair.verify(database);
 });
 
-test('two shards merge into one database, each through its own channel and filter', async () => {
+test('two source servers replicate into one database, each through its own channel and filter', async () => {
   const other = await ReplicaPair.open(second.port, replica.port);
   await other.onSource('CREATE DATABASE shard', 'USE shard', 'CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE)');
   await other.configure({ channel: 'Second' });
@@ -226,7 +226,7 @@ test('SOURCE_DELAY holds transactions back', async () => {
   await pair.verify(database);
 });
 
-test('super_read_only does not stop the applier, and replicated tables do not expire rows themselves', async () => {
+test('super_read_only does not stop replication, and a replica does not delete rows by TTL itself', async () => {
   await pair.onReplica('SET GLOBAL super_read_only = ON');
   await pair.onSource('CREATE TABLE visits (at DATETIME) TTL = at + INTERVAL 1 DAY', 'CREATE USER reader');
   await insert(1);
@@ -257,7 +257,7 @@ test('a prepared XA transaction that the source rolls back changes nothing', asy
   assert.equal(await ids(), '2');
 });
 
-test('an applier cannot commit after another gateway has taken its channel', async () => {
+test('a replication applier cannot commit after another SQL server has taken over its channel', async () => {
   await insert(1, 2);
   await pair.catchUp();
   const blocker = await replica.connect({ database });
@@ -281,7 +281,7 @@ test('an applier cannot commit after another gateway has taken its channel', asy
   await pair.verify(database);
 });
 
-test('an event that is damaged on the way stops the receiver, and a silent connection is replaced', async () => {
+test('a binlog event corrupted in transit stops the receiver, and a silent source causes a reconnect', async () => {
   const link = { mode: 'damage', connections: 0 };
   const proxy = createServer((near) => {
     link.connections++;
@@ -310,7 +310,7 @@ test('an event that is damaged on the way stops the receiver, and a silent conne
   await once(proxy.close(), 'close');
 });
 
-test('the password is in no status, summary or log table', async () => {
+test('the replication password appears in no replica status, statement summary or log table', async () => {
   await pair.onReplica(
     "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = ON, GLOBAL slow_query_log = ON, SESSION long_query_time = 0",
   );
@@ -331,7 +331,7 @@ test('the password is in no status, summary or log table', async () => {
   assert.ok(!shown.includes(REPLICA_ACCOUNT.password));
 });
 
-test('a replica without a binlog keeps its GTIDs in the channel', async () => {
+test('a replica without a binlog resumes at the right transaction after RESET REPLICA', async () => {
   const plain = await startSqlServer(undefined, { ...AS_REPLICA, variables: { server_id: 3 } });
   const own = await ReplicaPair.open(source.port, plain.port);
   await own.onReplica(`CREATE DATABASE ${database}`, `CREATE TABLE ${database}.t (id INT PRIMARY KEY, u INT UNIQUE)`);

@@ -38,7 +38,7 @@ test('CHANGE MASTER and STOP SLAVE mean the same as their SOURCE and REPLICA for
   assert.deepEqual(commandOf('STOP SLAVE IO_THREAD', 'stop'), { action: 'stop', receiver: true, applier: false });
 });
 
-test('options that are invalid or would have no effect are refused', () => {
+test('replication options that are invalid or would have no effect are refused', () => {
   const errors = {
     "SOURCE_HOST = ''": 1210,
     'SOURCE_PORT = 65536': 1210,
@@ -60,7 +60,7 @@ test('options that are invalid or would have no effect are refused', () => {
   assert.throws(() => rulesOf("REPLICATE_WILD_DO_TABLE = ('a%')"), { errno: 3067 });
 });
 
-test('database rules come before table rules, and exact table rules before patterns', () => {
+test('replication filters check database rules first, then exact table names, then wildcard patterns', () => {
   assert.equal(admitted('REPLICATE_DO_DB = (a), REPLICATE_IGNORE_DB = (a)'), 'a.t a.t2');
   assert.equal(admitted('REPLICATE_IGNORE_DB = (a, b), REPLICATE_DO_TABLE = (a.t, axb.t)'), 'axb.t');
   assert.equal(admitted("REPLICATE_WILD_DO_TABLE = ('a.%'), REPLICATE_IGNORE_TABLE = (a.t2)"), 'a.t');

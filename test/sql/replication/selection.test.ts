@@ -40,7 +40,7 @@ test('partial replication skips statements on unselected objects and accounts', 
   for (const sql of statements) assert.equal(selected(sql), undefined, sql);
 });
 
-test('a statement that lists several objects keeps only the selected ones', () => {
+test('partial replication removes the unselected objects from a statement that lists several', () => {
   const statements = {
     'DROP TABLE other.t, a, big, b, other.u': 'DROP TABLE a , b',
     'RENAME TABLE a TO b, other.a TO other.b': 'RENAME TABLE a TO b',
@@ -53,7 +53,7 @@ test('a statement that lists several objects keeps only the selected ones', () =
   for (const [sql, expected] of Object.entries(statements)) assert.equal(selected(sql), expected);
 });
 
-test('a statement that involves both selected and unselected objects fails with error 13121', () => {
+test('a statement that involves both replicated and excluded objects fails with error 13121', () => {
   const statements = [
     'RENAME TABLE t TO other.t',
     'ALTER TABLE other.t RENAME TO t',

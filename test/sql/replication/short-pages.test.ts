@@ -6,7 +6,7 @@ import { keyOf } from '../../../base/index.ts';
 import { readInternedSettings } from '../../../sql/schema/catalog/interned-settings.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 
-test('all session settings stored for the binlog are read even if each scan page has only one record', async () => {
+test('all session settings saved for binlog events are loaded even if storage returns one per request', async () => {
   const pairs = ['001', '002'].map((number) => ({
     key: keyOf(`mshoal:binlog:session:${number}`),
     value: Buffer.from('{}'),

@@ -23,7 +23,7 @@ function rewritten(sql: string, { server = MYSQL, settings = {}, foldsNames = fa
   return inOwnDialect(text, { source, database, schema, parsing: {}, foldsNames, warn: assert.fail }).text.toString();
 }
 
-test('foreign keys that the source ignores are left out', () => {
+test('replicated DDL omits the foreign keys that the source server ignores, as on MyISAM tables', () => {
   const inline = 'CREATE TABLE t (a INT REFERENCES p (a))';
   assert.equal(rewritten(inline), 'CREATE TABLE t (a INT )');
   assert.equal(rewritten(inline, { server: { product: 'mysql', version: 90_000 } }), inline);
@@ -35,7 +35,7 @@ test('foreign keys that the source ignores are left out', () => {
   );
 });
 
-test('the implicit attributes of TIMESTAMP columns are spelled out', () => {
+test('replicated DDL spells out the attributes that the source gives TIMESTAMP columns implicitly', () => {
   assert.equal(
     rewritten('CREATE TABLE t (a TIMESTAMP(2), b TIMESTAMP NULL, c TIMESTAMP)', {
       settings: { explicit_defaults_for_timestamp: '0' },
@@ -44,7 +44,7 @@ test('the implicit attributes of TIMESTAMP columns are spelled out', () => {
   );
 });
 
-test('only the names of databases, tables and their aliases are converted to lower case', () => {
+test('lowercasing the names in replicated SQL changes only databases, tables and table aliases', () => {
   // The names in angle brackets are those to fold.
   for (const marked of [
     'CREATE DATABASE <`Été`>',
@@ -58,7 +58,7 @@ test('only the names of databases, tables and their aliases are converted to low
   }
 });
 
-test('the routine name in a GRANT of an early version is repaired', () => {
+test('a GRANT replicated from an old Shoal version has the internal prefix removed from its routine name', () => {
   const server = { product: 'shoal', version: 80_044 } as const;
   assert.equal(
     rewritten("GRANT EXECUTE ON FUNCTION `d`.`\0FUNCTION\0f` TO 'u'@'%'", { server }),

@@ -40,7 +40,7 @@ test('binlog events are grouped into transactions, and a large transaction is sp
   assert.equal(chunks.at(-1)?.transaction?.start.position, chunks.at(-2)?.end?.position);
 });
 
-test('a damaged event, and a start in the middle of a statement, are reported', () => {
+test('decoding reports a corrupt binlog event, and a stream that starts in the middle of a statement', () => {
   const at = events.findIndex((event) => event[4] === EVENT.writeRows);
   const damaged = Buffer.from(events[at] as Buffer).fill(0, 100, 101);
   assert.throws(() => decodeAll(events.with(at, damaged)), { errno: 13_122, message: /checksum/ });

@@ -37,7 +37,7 @@ test('SHA-256 crypt agrees with crypt(3) and with MySQL', () => {
   assert.equal(checkPassword(stored, Buffer.from('geheim2')), false);
 });
 
-test('a stored password has the length MySQL gives it', () => {
+test('a stored password hash has the same length as in MySQL', () => {
   assert.equal(hashCachingSha2Password('x', Buffer.alloc(20, 65)).length, 70);
 });
 

@@ -46,7 +46,7 @@ async function closed(session: EchoSession | undefined): Promise<void> {
   while (!session.closed) await witness.ping();
 }
 
-test('a file much larger than the buffers arrives whole', async () => {
+test('LOAD DATA LOCAL receives all of a file that is much larger than the network buffers', async () => {
   const connection = await connect();
   assert.equal(await load(connection, pieces(200)), 20_000_000);
   await connection.ping();

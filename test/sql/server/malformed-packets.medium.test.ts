@@ -35,7 +35,7 @@ test('an oversized handshake packet is refused', async () => {
   assert.equal(await client.errorNumber(), 1153);
 });
 
-test('a handshake cut off by the client leaves nothing behind', async () => {
+test('the server releases the connection of a client that disconnects during the handshake', async () => {
   const count = echo.server.connectionCount;
   const client = new RawClient(echo.port);
   await client.receive();
@@ -62,7 +62,7 @@ test('an empty command packet gets error 1047', async () => {
   client.destroy();
 });
 
-test('short statement packets are answered with 1835', async () => {
+test('truncated prepared statement packets get error 1835', async () => {
   const client = await loggedIn(echo.port);
   client.send(packet(0, Buffer.from('\x16echo ?, ?')));
   assert.equal((await client.receive())?.[0], 0);
@@ -91,7 +91,7 @@ test('short statement packets are answered with 1835', async () => {
   client.destroy();
 });
 
-test('parameters that are all NULL need no types', async () => {
+test('COM_STMT_EXECUTE may omit the parameter types if all parameters are NULL', async () => {
   const client = await loggedIn(echo.port);
   client.send(packet(0, Buffer.from('\x16do ?')));
   for (let i = 0; i < 3; i++) await client.receive();
@@ -125,7 +125,7 @@ test('sequence ids inside compressed frames are not checked', async () => {
   client.destroy();
 });
 
-test('the response to two compressed frames continues their numbering', async () => {
+test('the response to a request in two compressed packets continues their sequence ids', async () => {
   const client = await loggedIn(echo.port, COMPRESS);
   const request = packet(0, Buffer.from('\x03echo'));
   client.send(stored(request.subarray(0, 6)), stored(request.subarray(6), 1));

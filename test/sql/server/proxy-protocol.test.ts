@@ -52,13 +52,13 @@ test('PROXY protocol v1 and v2 give the address of the client in canonical form'
   assert.equal(hostOf(v2(0x21, 0x11, 'c00002070a000001c3500cea0400020000')), '192.0.2.7');
 });
 
-test('a header without a TCP client gives the address of the proxy', () => {
+test('if a PROXY header names no TCP client, the address of the proxy is used', () => {
   const headers = [v1('UNKNOWN'), v1('UNKNOWN a b 1 2'), v2(0x20, 0), v2(0x20, 0x11, 'c00002070a000001c3500cea')];
   for (const header of [...headers, v2(0x21, 0), v2(0x21, 0x31, '00'.repeat(216))])
     assert.equal(hostOf(header), '10.1.0.1');
 });
 
-test('a proxied client matches no local account', () => {
+test('a client behind a proxy matches no localhost account, even with a loopback address', () => {
   const hosts = [
     hostOf(v1('TCP4 127.0.0.1 10.0.0.1 1 2')),
     ...['::1', '0::0:1', '::ffff:127.0.0.1', '::ffff:7f00:1'].map((source) => hostOf(v1(`TCP6 ${source} ::1 1 2`))),
@@ -77,7 +77,7 @@ test('a proxied client matches no local account', () => {
   }
 });
 
-test('only the listed networks may send a header, and they must unless it is optional', () => {
+test('only the configured networks may send a PROXY header, and they must unless it is set as optional', () => {
   const header = v1('TCP4 192.0.2.7 10.0.0.1 1 2');
   for (const peer of ['10.1.255.255', '::ffff:10.1.0.1', 'fd12::1', 'fd12::1%eth0']) {
     assert.equal(hostOf(header, peer), '192.0.2.7');
@@ -124,7 +124,7 @@ async function greeted(t: TestContext, proxyProtocol?: ProxyProtocolOptions): Pr
   return [echo, client];
 }
 
-test('the session gets the address from the header', async (t) => {
+test('the client host of a session is the address in the PROXY header', async (t) => {
   const [echo, client] = await greeted(t, OPTIONS);
   client.send(v1('TCP4 192.0.2.7 10.0.0.1 1 2'), LOGIN);
   assert.equal((await client.receive())?.[0], 0);

@@ -106,7 +106,7 @@ test('every type keeps its value in the binary protocol', async () => {
   assert.deepEqual({ ...(rows as object[])[0] }, SHOWN);
 });
 
-test('an OK packet carries counts, id and info', async () => {
+test('an OK packet carries the counts, last insert id and info string of its statement', async () => {
   const [result] = await connection.query('do something');
   const { affectedRows, insertId, warningStatus, info } = result as mysql.ResultSetHeader;
   assert.deepEqual(
@@ -120,7 +120,7 @@ test('an OK packet carries counts, id and info', async () => {
   );
 });
 
-test('errors carry number, state and message, and the connection lives on', async () => {
+test('an error packet has the error number, SQLSTATE and message, and the connection stays usable', async () => {
   await assert.rejects(connection.query('fail near here'), {
     errno: 1064,
     sqlState: '42000',
@@ -180,7 +180,7 @@ test('a large result streams to a slow reader without loss', async () => {
   slow.destroy();
 });
 
-test('a value beyond 16 MB crosses in several frames, both ways', async () => {
+test('a value above 16 MB is sent in several packets, both to and from the server', async () => {
   const value = Buffer.alloc(33_554_430 - 30, 'ab');
   const [rows] = await connection.execute('echo ?', [value]);
   const [{ p0 }] = rows as unknown as [{ p0: string }];

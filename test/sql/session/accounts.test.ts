@@ -68,7 +68,7 @@ test('grants are added, merged, revoked and written like MySQL writes them', () 
   assert.equal(removeGrant(grants, { schema: 'other', object: '*' }, [privilege('SELECT')]), undefined);
 });
 
-test('a new account store has only root, and its changes are visible to other instances', async () => {
+test('only root exists at first, and account changes are visible to other users of the same storage', async () => {
   const { storage } = await openCluster();
   const store = await AccountStore.open(storage);
   assert.deepEqual(
@@ -89,7 +89,7 @@ test('a new account store has only root, and its changes are visible to other in
   assert.equal(await other.match('nobody', 'localhost'), undefined);
 });
 
-test('the server keeps its uuid', async () => {
+test('server_uuid is generated once, and later reads return the same value', async () => {
   const { storage } = await openCluster();
   const uuid = await serverUuid(storage, realEnv.random);
   assert.match(uuid, /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-a[0-9a-f]{3}-[0-9a-f]{12}$/);

@@ -245,7 +245,7 @@ async function readers(): Promise<Record<string, unknown>[]> {
   );
 }
 
-test('a commit reaches a waiting reader, which is in the process list and can be killed', async () => {
+test('a waiting binlog dump receives a new commit, appears in the process list and can be killed', async () => {
   await admin.query('RESET MASTER');
   const client = await logIn('reader');
   client.send(dump(9));

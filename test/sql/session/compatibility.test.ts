@@ -101,14 +101,14 @@ test('an option without effect is refused under shoal_strict_compatibility, and 
   }
 });
 
-test('a refused SET assigns nothing', async () => {
+test('a SET of several variables changes none if strict compatibility mode refuses one of them', async () => {
   await sql.query('SET shoal_strict_compatibility = ON, @kept = 1');
   await assert.rejects(sql.query('SET @kept = 2, sql_auto_is_null = 1'), { errno: 1235 });
   assert.deepEqual(await rowsOf('SELECT @kept, @@sql_auto_is_null'), ['1 0']);
   await sql.query('SET shoal_strict_compatibility = OFF');
 });
 
-test('values that match the actual behaviour, and harmless tuning options, raise no warning', async () => {
+test('settings that match what the server does anyway, or only tune speed, raise no compatibility warning', async () => {
   for (const statement of [
     'SET GLOBAL binlog_encryption = OFF, max_connect_errors = 100000, innodb_flush_log_at_trx_commit = 2',
     "SET sql_auto_is_null = 0, unique_checks = 0, sql_big_selects = 1, transaction_isolation = 'READ-COMMITTED'",
@@ -131,7 +131,7 @@ test('sql_notes = OFF suppresses notes', async () => {
   await sql.query('SET sql_notes = ON');
 });
 
-test('the default of a TIMESTAMP is a point in time', async () => {
+test('a constant TIMESTAMP default means the same instant after the session time zone changes', async () => {
   await sql.query("SET time_zone = '+09:00'");
   await sql.query("CREATE TABLE zoned (at TIMESTAMP DEFAULT '2020-01-01 12:00:00')");
   await sql.query("SET time_zone = '+00:00'");

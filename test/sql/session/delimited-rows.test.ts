@@ -109,7 +109,7 @@ function shownRow({ fields, isTooLong }: FileRow): readonly (string | null)[] {
 }
 
 for (const { name, format, fieldCount = 2, ignored = 0, text, rows } of CASES) {
-  test(`rows are parsed the same for every chunk size: ${name}`, () => {
+  test(`LOAD DATA parses the same rows however the file is split into chunks: ${name}`, () => {
     for (const size of [1, 2, 3, 7, text.length]) {
       const reader = new DelimitedReader(format, fieldCount, ignored);
       const found: (readonly (string | null)[])[] = [];

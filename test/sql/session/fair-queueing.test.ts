@@ -99,7 +99,7 @@ test('a rate-limited resource group gets its request units per second', async ()
   assert.ok(count >= 550 && count <= 610, `${count}: a second's worth at first, then 100 a second`);
 });
 
-test('a throttled group delays no other group, and its killed statements end', async () => {
+test('a throttled resource group delays no other group, and its statements can still be killed', async () => {
   const { scheduler, clock, turn, now } = loop();
   const [limited, free] = [new GroupShare('limited', 8, clock), new GroupShare('free', 8, clock)];
   limited.bucket.setRate(1, now());
@@ -118,7 +118,7 @@ test('a throttled group delays no other group, and its killed statements end', a
   assert.equal(await throttled, 50);
 });
 
-test('work outside resource groups alternates with work inside them', async () => {
+test('the scheduler alternates between tasks that belong to a resource group and tasks that do not', async () => {
   const { scheduler, clock, turn } = loop();
   const share = new GroupShare('group', 8, clock);
   let order = '';

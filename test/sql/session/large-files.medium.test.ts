@@ -150,7 +150,7 @@ test('a bulk load checks column privileges and READ ONLY like a small load', asy
   assert.deepEqual(await row('SELECT COUNT(*) FROM r'), [0]);
 });
 
-test('a load skips a duplicate primary key in the first row of a batch of locked rows', async () => {
+test('LOAD DATA skips a duplicate primary key that is the first row of a 128-row batch', async () => {
   await connection.query('CREATE TABLE batch_start (id INT PRIMARY KEY, n INT, t VARCHAR(450))');
   const info = await load(
     'INTO TABLE batch_start',
@@ -160,14 +160,14 @@ test('a load skips a duplicate primary key in the first row of a batch of locked
   assert.deepEqual(await row('SELECT n FROM batch_start WHERE id = 5'), [5]);
 });
 
-test('skipped duplicates leave no gaps between the generated ids', async () => {
+test('duplicate rows that LOAD DATA skips leave no gaps in the AUTO_INCREMENT ids', async () => {
   await connection.query('CREATE TABLE no_gaps (id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE)');
   await connection.query('INSERT INTO no_gaps (u) VALUES (10)');
   await load('INTO TABLE no_gaps (u)', [Buffer.from('1\n10\n2\n2\n3\n')]);
   assert.deepEqual(await row('SELECT GROUP_CONCAT(id, ":", u ORDER BY id) FROM no_gaps'), ['1:10,2:1,3:2,4:3']);
 });
 
-test('a table with foreign keys is loaded through a shadow table only while they are not checked', async () => {
+test('LOAD DATA uses its bulk path for a table with foreign keys only if foreign_key_checks is off', async () => {
   await connection.query(`CREATE TABLE parent (id INT PRIMARY KEY, t VARCHAR(450));
     CREATE TABLE child (id INT PRIMARY KEY, p INT, t VARCHAR(450), FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)`);
   const children = (): Iterable<Buffer> => lines((i) => `${i}\t${i % 10}\t${PADDING}\n`);

@@ -56,7 +56,7 @@ test('a query sees rows that another session committed while the query was being
   assert.deepEqual(rows, [{ id: 1 }]);
 });
 
-test('a query is planned again if the schema changes while the planner yields', async () => {
+test('a query is planned again if the schema changes while it is being planned', async () => {
   await client.query('CREATE TABLE b (id INT PRIMARY KEY)');
   await client.query('INSERT INTO b VALUES (1)');
   const query = `SELECT * ${LONG} FROM b WHERE id < ?`;
@@ -67,7 +67,7 @@ test('a query is planned again if the schema changes while the planner yields', 
   assert.deepEqual(none, []);
 });
 
-test('a write maintains an index that was added while the planner yielded', async () => {
+test('a write updates an index that was added while the write was being planned', async () => {
   await client.query('CREATE TABLE c (id INT PRIMARY KEY, v INT)');
   for (const [i, write] of [
     `INSERT INTO c ${LONG} VALUES (1 + 0, 1), (2, 2)`,

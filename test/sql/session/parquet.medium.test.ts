@@ -92,7 +92,7 @@ test('exporting an empty result writes a Parquet file with no rows', async () =>
   assert.deepEqual(await rowsOf('SELECT COUNT(*) FROM none'), [[0]]);
 });
 
-test('a Parquet file of pandas is imported by column name, and an index without a column is skipped', async () => {
+test('a Parquet file from pandas is imported by column name, skipping a DataFrame index with no column', async () => {
   await connection.query(`CREATE TABLE pandas (kind CHAR(1), at DATETIME(6), id INT, seen TIMESTAMP NULL, name VARCHAR(9), price DECIMAL(5,2),
     isnew BOOL)`);
   await connection.query(`IMPORT INTO pandas FROM '${pathOf('pandas.parquet')}' FORMAT 'parquet'`);
@@ -169,7 +169,7 @@ test('IMPORT INTO reads CSV files', async () => {
   ]);
 });
 
-test('values keep their meaning in TIME, BIT, YEAR and BINARY columns', async () => {
+test('Parquet values are imported correctly into TIME, BIT, YEAR and BINARY columns', async () => {
   await connection.query(`
     CREATE TABLE typed (seconds TIME, micros TIME(6), nanos TIME(6), bits BIT(9), flag BIT(1), year YEAR, uuid BINARY(16), half FLOAT, note TEXT);
     IMPORT INTO typed FROM '${pathOf('typed.parquet')}' FORMAT 'parquet'`);
@@ -200,13 +200,13 @@ test('a page with a wrong checksum is refused', async () => {
   });
 });
 
-test('BIGINT UNSIGNED is marked only by its converted type, which every reader accepts', async () => {
+test('Parquet export annotates BIGINT UNSIGNED only with the widely supported ConvertedType field', async () => {
   await connection.query(`SELECT CAST(1 AS UNSIGNED) AS id INTO OUTFILE '${pathOf('unsigned')}' FORMAT PARQUET`);
   const { schema } = parquetMetadata(new Uint8Array(await readFile(pathOf('unsigned'))).buffer);
   assert.deepEqual([schema[1]?.converted_type, schema[1]?.logical_type], ['UINT_64', undefined]);
 });
 
-test('a Parquet list goes into a JSON column, and the extension gives the format', async () => {
+test('a Parquet list is imported into a JSON column, and the format is detected from the file extension', async () => {
   await connection.query(
     `CREATE TABLE nested (id INT, tags JSON); IMPORT INTO nested FROM '${pathOf('nested.parquet')}'`,
   );

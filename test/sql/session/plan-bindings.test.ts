@@ -158,7 +158,7 @@ describe('plan bindings', () => {
     await assert.rejects(one.query('SELECT SLEEP(100) FROM t'), { errno: 3024 });
   });
 
-  it('warns of hints that have no effect, but only when the binding is created', async () => {
+  it('hints without effect in a plan binding raise a warning only when the binding is created', async () => {
     const hints = '/*+ HASH_JOIN(t) INDEX(t none) INDEX(x a) SET_VAR(sql_mode=ANSI) */';
     const create = `CREATE BINDING USING SELECT ${hints} c FROM t USE INDEX FOR ORDER BY (a)`;
     await one.query(create);

@@ -189,7 +189,7 @@ test('COM_STATISTICS reports the number of statements', async () => {
   assert.match(text, new RegExp(`Questions: ${server.sql.context.status.questions} `));
 });
 
-test('without result conversion, a definition is returned in the character set it was created in', async () => {
+test('with character_set_results = binary, SHOW CREATE uses the character set of the original CREATE', async () => {
   const creator = await server.connect({ database: 'db', charset: 'latin1' });
   const dumper = await server.connect({ database: 'db' });
   await dumper.query('SET character_set_results = binary');

@@ -108,7 +108,7 @@ test('a resource group that exceeds RU_PER_SEC is throttled, and KILL QUERY ends
   await root.query('DROP USER slow; DROP RESOURCE GROUP slow');
 });
 
-test('QUERY_LIMIT kills a runaway query, and WATCH refuses similar ones', async () => {
+test('the QUERY_LIMIT of a resource group kills a runaway query, and its WATCH option refuses similar ones', async () => {
   await root.query(
     `CREATE RESOURCE GROUP short QUERY_LIMIT = (EXEC_ELAPSED = '100ms', ACTION = KILL, WATCH = SIMILAR DURATION = '1h')`,
   );

@@ -123,7 +123,7 @@ test('KILL ends a running SELECT … INTO OUTFILE', async () => {
   await killed(`SELECT a.i, b.i, c.i FROM n a, n b, n c INTO OUTFILE '${path}'`, async () => (await size()) > 100_000);
 });
 
-test('KILL ends a load from a pipe that nobody writes to, and the next one reads it', async () => {
+test('KILL ends a LOAD DATA that waits on an idle named pipe, and the next load can read that pipe', async () => {
   const path = join(folder, 'pipe');
   spawnSync('mkfifo', [path]);
   const sql = `LOAD DATA INFILE '${path}' INTO TABLE t`;

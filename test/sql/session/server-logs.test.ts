@@ -36,7 +36,7 @@ async function fileOf(name: string): Promise<string> {
   return readFile(`${datadir}log/${name}`, 'utf8');
 }
 
-test('slow statements are in a file as MySQL writes it, and in the tables of MySQL and TiDB', async () => {
+test('slow queries are logged to a file in MySQL format, and to the slow log tables of MySQL and TiDB', async () => {
   await root.query("SET GLOBAL log_output = 'FILE,TABLE', slow_query_log = ON; SET long_query_time = 0");
   await root.query('SELECT v FROM t WHERE v > 1 ORDER BY v');
   await root.execute('SELECT v FROM t WHERE id = ?', [3]);

@@ -65,7 +65,7 @@ describe('the plan cache shared by sessions', () => {
       }
     });
 
-    it(`${way}: a variable in a statement has its newest value`, async () => {
+    it(`${way}: a cached plan reads the current values of user and system variables`, async () => {
       for (const limit of [1, 2, 3, 4]) {
         await one.query(`SET @limit = ${limit}, max_join_size = ${limit}, group_concat_max_len = ${limit + 4}`);
         assert.equal(Number(await value(one, way, 'SELECT @limit')), limit);
@@ -128,7 +128,7 @@ describe('the plan cache shared by sessions', () => {
     assert.deepEqual([await countPlanning(run(1)), await countPlanning(run(2))], [0, 0]);
   });
 
-  it('plans for several parameter types are kept', async () => {
+  it('a prepared statement keeps a cached plan for each of several parameter types', async () => {
     const run = async (): Promise<void> => {
       for (const text of ['a', 'a longer text', null, 5]) {
         assert.equal(await once('SELECT CONCAT(?, n) FROM item WHERE id = 1', [text]), text && `${text}7`);
@@ -137,7 +137,7 @@ describe('the plan cache shared by sessions', () => {
     assert.deepEqual([await countPlanning(run), await countPlanning(run)], [5, 0]);
   });
 
-  it('PREPARE shares plans too, also for decimal values', async () => {
+  it('statements prepared with SQL PREPARE reuse cached plans, also with DECIMAL parameters', async () => {
     const run = async (): Promise<void> => {
       await one.query("PREPARE s FROM 'SELECT n * ? AS v FROM item WHERE id = 1'");
       assert.deepEqual(await rowsOf(one, 'EXECUTE s USING @factor'), [{ v: '10.5' }]);
@@ -210,7 +210,7 @@ describe('the plan cache shared by sessions', () => {
     await assert.rejects(statement.execute([1]), { errno: 1143 });
   });
 
-  it('two connections run the same plan at once', async () => {
+  it('two connections can execute the same cached plan concurrently', async () => {
     const sql = 'SELECT SUM(a.n * ?) FROM item a JOIN item b ON a.n = b.n WHERE a.id = ? FOR UPDATE OF a';
     await once(sql, [1, 1]);
     await one.query('BEGIN');

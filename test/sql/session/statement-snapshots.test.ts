@@ -66,7 +66,7 @@ test('a statement under way holds its snapshot until it is killed', async () => 
   await other.end();
 });
 
-test('a client that stops reading holds the snapshot until it is gone', async () => {
+test('a query whose client stops reading keeps its MVCC snapshot until the client disconnects', async () => {
   const other = await server.connect();
   await other.query('USE held');
   const { connection: core } = other as unknown as { readonly connection: CoreConnection & { stream: Socket } };

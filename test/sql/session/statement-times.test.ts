@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { RowDataPacket } from 'mysql2/promise';
 import { startSqlServer } from './sql-server.ts';
 
-test('LAST_SEEN orders failed statements that follow each other closely', async (context) => {
+test('sorting STATEMENT_ERRORS by LAST_SEEN gives the right order for errors in quick succession', async (context) => {
   const server = await startSqlServer();
   context.after(() => server.close());
   const client = await server.connect();
@@ -40,7 +40,7 @@ test('each statement of a multi-statement text is counted under its own digest',
   assert.deepEqual(times, [[1]]);
 });
 
-test('an error is shown with the statement that caused it', async (context) => {
+test('STATEMENT_ERRORS shows the text of the failed statement, not of a similar one that succeeded', async (context) => {
   const server = await startSqlServer();
   context.after(() => server.close());
   const client = await server.connect({ multipleStatements: true, rowsAsArray: true });

@@ -141,7 +141,7 @@ test('join keys that filter a system table do not change the result of any kind 
   }
 });
 
-test('a column has the same value whichever other columns are selected', async () => {
+test('a system table column has the same value whichever other columns are selected', async () => {
   for (const table of ['tables', 'partitions', 'statistics', 'referential_constraints']) {
     const from = `FROM information_schema.${table} WHERE table_name IN ('Item', 'part', 'recent', 'TABLES')`;
     const [rows, fields] = await root.query<RowDataPacket[]>(`SELECT * ${from}`);

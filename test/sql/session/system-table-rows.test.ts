@@ -22,7 +22,7 @@ const FIXTURE = [
   'INSERT INTO t VALUES (1, NULL)',
 ];
 
-test('every generator of system table rows belongs to a table, and produces only declared columns', async (t) => {
+test('every function that produces system table rows has a table definition, and uses only its columns', async (t) => {
   const columnsOf = new Map<RowProvider, Set<string>>();
   const fieldsOf = new Map<RowProvider, Set<string>>();
   const queries: string[] = [];

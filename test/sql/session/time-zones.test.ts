@@ -55,7 +55,7 @@ test('every hour of a decade converts to local time and back', () => {
   }
 });
 
-test('SYSTEM is the zone of the server; an unknown name is error 1298', () => {
+test('the time zone SYSTEM is that of the server, and an unknown zone name raises error 1298', () => {
   assert.equal(timeZoneOf('SYSTEM', zone('+02:00')).name, '+02:00');
   assert.throws(() => timeZoneOf('Mars/Olympus', zone('+02:00')), { errno: 1298 });
 });

@@ -152,7 +152,7 @@ test('a failed statement is undone, the transaction goes on', async () => {
   assert.equal(await committed(storage, A), '1');
 });
 
-test('the first statement of a transaction can be undone too', async () => {
+test('a statement can be rolled back on its own even if it is the first of its transaction', async () => {
   const { storage, control } = await open();
   await control.start({ snapshot: false });
   control.startStatement();
@@ -188,7 +188,7 @@ test('savepoints nest, are replaced by name, and 1305 names a missing one', asyn
   assert.throws(() => control.rollbackToSavepoint('start'), { errno: 1305 });
 });
 
-test('a statement that met a conflict runs again on newer data', async () => {
+test('a statement that hits a write conflict is retried on the newer data', async () => {
   const { storage, control } = await open();
   const other = new TransactionControl(storage, new Settings());
   await control.start({ snapshot: true });
@@ -208,7 +208,7 @@ test('a statement that met a conflict runs again on newer data', async () => {
   await control.rollback();
 });
 
-test('READ ONLY refuses writes with 1792; SET TRANSACTION is for the next one only', async () => {
+test('READ ONLY refuses writes with error 1792, and SET TRANSACTION affects only the next transaction', async () => {
   const { control } = await open();
   await control.start({ snapshot: false, readOnly: true });
   assert.equal(control.mode.isReadOnly, true);

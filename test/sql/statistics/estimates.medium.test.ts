@@ -148,7 +148,7 @@ test('estimates are close for string keys and for integer keys with large gaps',
   assertWithin(1.05, figures.rows, 60_000, 'rows in two clouds');
 });
 
-test('constants of another type are estimated in the sort order of the column', async () => {
+test('row estimates use the sort order of a column when it is compared with a constant of another type', async () => {
   const decimal = fieldTypes.double();
   const { figures } = await known([int, int], 1000, (i) => [i, i % 10]);
   const column = figures.column(1);
@@ -199,7 +199,7 @@ test('estimates are close for unsampled values of a column that is correlated wi
   for (let year = 0; year < 200; year++) assertWithin(4, years.rowsIn([constant(year)]), 365, `year ${year}`);
 });
 
-test('a sample estimates the row count of keys on both sides of zero', async () => {
+test('sampling estimates the row count of a table with both negative and positive primary keys', async () => {
   for (const negatives of [100, 10_000]) {
     const looking = { wantedRows: 2000, expectedRows: 20_000 };
     const { collected } = await collectRows([int], 20_000, (i) => [i - negatives], [], looking);

@@ -43,7 +43,7 @@ test('a rare value and a common value get separate cached plans', async () => {
   assert.deepEqual(seen, [false, false, true, false, true, true]);
 });
 
-test('equally frequent values share a cached plan', async () => {
+test('queries that filter on equally frequent values share a cached plan', async () => {
   const query = (owner: number): string => `SELECT MAX(state) FROM task WHERE owner = ${owner}`;
   const seen = [];
   for (const owner of [1, 2, 3, 49]) seen.push(await isKept(query(owner)));

@@ -55,7 +55,7 @@ function isOf({ startTs }: CommittedVersion): (other: CommittedVersion) => boole
   return (other) => other.startTs === startTs;
 }
 
-test('a row that a transaction changes once stores no intermediate row image', async () => {
+test('no intermediate row image is stored for the binlog if a transaction changes a row only once', async () => {
   await run(
     'CREATE TABLE t (id INT PRIMARY KEY, v TINYINT)',
     'INSERT INTO t VALUES (1, 10), (2, 20), (3, 30), (4, 40)',
@@ -63,7 +63,7 @@ test('a row that a transaction changes once stores no intermediate row image', a
   assert.deepEqual(await states(), { images: [], last: ['1.1=10', '1.2=20', '1.3=30', '1.4=40'] });
 });
 
-test('a row that a transaction changes several times stores an image of each intermediate state', async () => {
+test('if a transaction changes a row several times, each intermediate state is stored for the binlog', async () => {
   await run(
     'BEGIN',
     'INSERT INTO t VALUES (5, 50)',
@@ -78,13 +78,13 @@ test('a row that a transaction changes several times stores an image of each int
   assert.deepEqual(await states(), { images: ['1.1=60'], last: ['2.1=gone'] });
 });
 
-test('a primary key that one UPDATE frees and reuses stores an intermediate image of the deletion', async () => {
+test('if one UPDATE frees and reuses a primary key, the deletion in between is stored for the binlog', async () => {
   await run('CREATE TABLE moving (id INT PRIMARY KEY, v TINYINT)', 'INSERT INTO moving VALUES (1, 10), (2, 20)');
   await run('UPDATE moving SET id = id + 1 ORDER BY id DESC');
   assert.deepEqual(await states(), { images: ['1.1=gone'], last: ['1.2=gone', '1.2=10', '1.1=20'] });
 });
 
-test('a statement or savepoint rollback discards its intermediate row images', async () => {
+test('a statement or savepoint rollback discards the row images that it had stored for the binlog', async () => {
   await run(
     'CREATE TABLE undone (id INT PRIMARY KEY, v TINYINT)',
     'BEGIN',
@@ -96,7 +96,7 @@ test('a statement or savepoint rollback discards its intermediate row images', a
   assert.deepEqual(await states(), { images: ['1.2=20'], last: ['1.1=10', '3.1=21'] });
 });
 
-test('the binlog metadata of a statement is kept when IGNORE rolls back its first row', async () => {
+test('the binlog_row_image setting of an UPDATE IGNORE is recorded even if its first row is rolled back', async () => {
   await run('CREATE TABLE parent (id INT PRIMARY KEY, v TINYINT)', 'INSERT INTO parent VALUES (1, 1), (2, 2)');
   await run('CREATE TABLE child (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES parent (id) ON UPDATE CASCADE)');
   await run('INSERT INTO child VALUES (10, 1)', "SET binlog_row_image = 'minimal'");
@@ -109,7 +109,7 @@ test('the binlog metadata of a statement is kept when IGNORE rolls back its firs
   assert.deepEqual((await sql.query('SELECT id FROM parent')).rows, [['1'], ['7']]);
 });
 
-test('a large transaction stores intermediate row images like a small one', async () => {
+test('a large transaction stores intermediate row states for the binlog just as a small one does', async () => {
   await run('CREATE TABLE large (id INT PRIMARY KEY, v TINYINT)', 'SET cte_max_recursion_depth = 9999', 'BEGIN');
   await run(
     'INSERT INTO large WITH RECURSIVE n AS (SELECT 1 i UNION ALL SELECT i + 1 FROM n WHERE i < 5000) SELECT i, 1 FROM n',

@@ -42,7 +42,7 @@ async function lastChanges(): Promise<string[]> {
     });
 }
 
-test('row changes are numbered per statement, and a primary key update has one number for both keys', async () => {
+test('row changes get sequence numbers per statement, and a key update uses one for the old and new key', async () => {
   await run('CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v INT)');
   await run('INSERT INTO t VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3)');
   assert.deepEqual(await lastChanges(), ['1.1 +1', '1.2 +2', '1.3 +3']);
@@ -73,7 +73,7 @@ test('rolled-back statements leave no gaps in the statement numbers of a transac
   assert.deepEqual(await lastChanges(), ['1.1 +1', '2.1 +4', '4.1 +6', '5.1 +7'], 'SAVEPOINT is the third');
 });
 
-test('all batches of a LOAD DATA have the same statement number', async () => {
+test('all batches of a LOAD DATA are recorded for the binlog as one statement', async () => {
   await run('CREATE TABLE filled (id INT PRIMARY KEY)', 'BEGIN', 'INSERT INTO filled VALUES (1)');
   const statement = parse(Buffer.from("LOAD DATA LOCAL INFILE 'f' INTO TABLE filled")) as LoadData;
   const totals = new LoadTotals();
@@ -85,7 +85,7 @@ test('all batches of a LOAD DATA have the same statement number', async () => {
   assert.deepEqual(await lastChanges(), ['1.1 +1', '2.1 +2', '2.2 +3', '3.1 +4']);
 });
 
-test('foreign key cascades have the number of the statement that caused them', async () => {
+test('foreign key cascades are recorded for the binlog as part of the statement that caused them', async () => {
   await run('CREATE TABLE parent (id INT PRIMARY KEY)');
   await run('CREATE TABLE child (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)');
   await run('INSERT INTO parent VALUES (1)', 'INSERT INTO child VALUES (11, 1), (12, 1)');

@@ -4,13 +4,13 @@ import { SeededRandom } from '../../../base/index.ts';
 import { parseVector, vectorText } from '../../../engine/index.ts';
 import { rowsOf, startSqlServer } from '../session/sql-server.ts';
 
-test('the text of a vector preserves every finite float', () => {
+test('converting a vector to text and back preserves every finite float', () => {
   const floats = new Float32Array(new SeededRandom(1).bytes(40_000).slice().buffer).filter(Number.isFinite).with(0, -0);
   const packed = new Uint8Array(floats.buffer);
   assert.deepEqual(parseVector(vectorText(packed)), packed);
 });
 
-test('both protocols return text, or packed floats if shoal_vector_format is BINARY', async (t) => {
+test('the text and binary protocols return vectors as text, or as bytes if shoal_vector_format is BINARY', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const client = await server.connect();
@@ -31,7 +31,7 @@ test('both protocols return text, or packed floats if shoal_vector_format is BIN
   }
 });
 
-test('a statement that stores packed floats raises one note, unless the session reads them back as bytes', async (t) => {
+test('storing vectors given as raw bytes raises one note, unless shoal_vector_format is BINARY', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const client = await server.connect();

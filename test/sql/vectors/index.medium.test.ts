@@ -25,14 +25,14 @@ describe('a vector index that was created on an empty table', () => {
     assert.deepEqual([...server.failures, ...server.internalErrors], []);
   });
 
-  it('has a recall of 0.95 after the table has grown, also under filters', async () => {
+  it('a vector index finds 95% of the nearest rows after the table has grown, also with filters', async () => {
     for (const where of ['', 'WHERE tenant < 20', 'WHERE tenant = 7', "WHERE meta->'$.k' = 1"])
       await table.assertRecall(where);
     const [indexed] = await table.values('SELECT ROWS_STABLE_INDEXED FROM information_schema.tiflash_indexes');
     assert.ok(Number(indexed) >= ROWS - 1024);
   });
 
-  it('keeps its recall after half of the rows are replaced by vectors of other topics', async () => {
+  it('a vector index keeps its recall after half of the rows are replaced by dissimilar vectors', async () => {
     const other = new SearchedTable(table.client, 2);
     await other.write(ROWS / 4, ROWS / 2);
     await table.assertRecall();
@@ -40,14 +40,14 @@ describe('a vector index that was created on an empty table', () => {
     await other.assertRecall();
   });
 
-  it('has a recall that follows shoal_vector_search_effort', async () => {
+  it('a vector search misses rows at the lowest shoal_vector_search_effort, and none at the highest', async () => {
     await table.run('SET shoal_vector_search_effort = 1');
     assert.ok((await table.recall()) < 1);
     await table.run('SET shoal_vector_search_effort = 10000');
     assert.equal(await table.recall(), 1);
   });
 
-  it('serves subqueries, views, similarities, offsets and joins', async () => {
+  it('a vector index is used in subqueries, views and joins, with OFFSET, and to order by similarity', async () => {
     const d = table.distance();
     await table.run('CREATE VIEW w AS SELECT id, e FROM t', 'SET @q = (SELECT e FROM t WHERE id = 9)');
     for (const sql of [
@@ -66,19 +66,19 @@ describe('a vector index that was created on an empty table', () => {
       assert.equal((await table.check(sql)).length, 5);
   });
 
-  it('returns all matching rows if there are fewer than the limit', async () => {
+  it('a vector search returns all matching rows if there are fewer than its LIMIT', async () => {
     const d = table.distance();
     assert.equal((await table.check(`SELECT id FROM t WHERE tenant = 3 ORDER BY ${d} LIMIT 100`)).length, ROWS / 200);
     await table.check(`SELECT id, ${d} AS d FROM t HAVING d < 0.01 ORDER BY d LIMIT 10`);
     await table.check(`SELECT id FROM t WHERE 1 - ${d} > 0.99 ORDER BY ${d} LIMIT 10`);
   });
 
-  it('returns k rows under a filter that rejects all near ones', async () => {
+  it('a vector search fills its LIMIT even if its filter rejects all of the nearest rows', async () => {
     const d = table.distance();
     assert.equal((await table.check(`SELECT id FROM t WHERE ${d} > 1.2 ORDER BY ${d} LIMIT 10`, 2 * ROWS)).length, 10);
   });
 
-  it('is not used if a hint or the query asks for an exact search', async () => {
+  it('a vector index is not used if a hint or the query asks for an exact search', async () => {
     const d = table.distance();
     const usesIndex = async (sql: string): Promise<boolean> =>
       /Vector index search on t using v/.test(String(await table.values(`EXPLAIN FORMAT=TREE ${sql}`)));
@@ -96,7 +96,7 @@ describe('a vector index that was created on an empty table', () => {
   });
 
   for (const level of ['REPEATABLE READ', 'READ COMMITTED']) {
-    it(`sees committed and own writes, and no deleted row, in ${level}`, async () => {
+    it(`a vector search sees committed rows and its own writes, but no deleted row, under ${level}`, async () => {
       const other = new SearchedTable(await server.connect({ database: 'd' }));
       const vector = packedLiteral(table.nextVector());
       const sql = `SELECT id FROM t ORDER BY VEC_COSINE_DISTANCE(e, ${vector}), id LIMIT 10`;
@@ -117,7 +117,7 @@ describe('a vector index that was created on an empty table', () => {
     });
   }
 
-  it('serves prepared statements and stored programs', async () => {
+  it('a vector index is used by prepared statements and stored programs', async () => {
     const vector = packedLiteral(table.nextVector());
     await table.run(
       `CREATE FUNCTION nearest(q VECTOR(${DIMENSION})) RETURNS INT READS SQL DATA
@@ -131,7 +131,7 @@ describe('a vector index that was created on an empty table', () => {
     assert.equal(queries.queries, before + 2);
   });
 
-  it('is searched and listed only by accounts with privileges on its table', async () => {
+  it('only accounts with privileges on a table can search or list its vector index', async () => {
     await table.run('CREATE USER reader', 'GRANT SELECT ON d.owner TO reader');
     const reader = new SearchedTable(await server.connect({ user: 'reader', database: 'd' }));
     const sql = `SELECT id FROM t ORDER BY ${table.distance()} LIMIT 3`;
@@ -143,7 +143,7 @@ describe('a vector index that was created on an empty table', () => {
     await assert.rejects(reader.run('CREATE VECTOR INDEX w ON t (e)'), { errno: 1142 });
   });
 
-  it('treats NULL, zero and invalid vectors as an exact search does', async () => {
+  it('a vector index treats NULL, zero and invalid vectors as an exact search does', async () => {
     const zero = packedLiteral(new Float32Array(DIMENSION));
     await table.run(`INSERT INTO t (id, e) VALUES (-2, NULL), (-1, ${zero})`);
     for (const rowsAfter of [0, 1100]) {
@@ -160,7 +160,7 @@ describe('a vector index that was created on an empty table', () => {
     await assert.rejects(search("'[1,2]'"), /different dimensions: 24 and 2/);
   });
 
-  it('follows schema changes and FLASHBACK', async () => {
+  it('a vector index works after ALTER TABLE, and after FLASHBACK recovers its dropped table', async () => {
     for (const statements of [
       ['ALTER TABLE t ADD note INT DEFAULT 1 FIRST, ADD VECTOR INDEX l2 (e)'],
       ['ALTER TABLE t DROP INDEX v', 'ALTER TABLE t PARTITION BY HASH (id) PARTITIONS 3'],

@@ -74,7 +74,7 @@ const anyStep = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('destroy' as const), start: anyKey, end: anyKey }) },
 );
 
-test('reads match a sorted map under random writes, evictions and in-flight scans', async () => {
+test('cached reads match a reference map under random writes, evictions and concurrent scans', async () => {
   const property = fc.asyncProperty(
     fc.array(anyStep, { maxLength: 60 }),
     fc.integer({ min: 0, max: 3 }),
@@ -144,7 +144,7 @@ function load(inner: KvEngine, prefix: string, count: number): Promise<void> {
   return inner.write(operations, { sync: false });
 }
 
-test('a bulk write scattered over a range is cached only in the part that is being read', async () => {
+test('of the keys in a bulk write, only those in a range that has been read are cached', async () => {
   const engine = new CachedEngine(new CrashableEngine(), { cachedRange: everything, quotaBytes: 4 << 20 });
   await engine.scan(everything, 10, false);
   await load(engine, 'busy', 30_000);
@@ -209,7 +209,7 @@ test('a large scan does not displace the hot set', async () => {
   assert.ok(engine.cacheStatistics.sizeBytes <= 200 * 700);
 });
 
-test('a bulk load evicts no cache entry, and the cache still knows that no keys follow its last key', async () => {
+test('after a bulk load, a cached key and a missing key past the loaded ones need no storage read', async () => {
   const inner = new SlowScans();
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 100_000 });
   void engine.scan(everything, 1000, false);

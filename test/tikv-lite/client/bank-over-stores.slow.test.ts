@@ -45,11 +45,11 @@ async function underChaos(seed: number, isPipelined: (worker: number) => boolean
   return pipelined[0]!.readBack + pipelined[1]!.readBack;
 }
 
-test('money is conserved under splits, merges, moves, store crashes, and lost or duplicated messages', async () => {
+test('bank transfers keep the total despite region changes, crashes, and lost or duplicated messages', async () => {
   for (const seed of [1, 2]) await underChaos(seed, () => false);
 });
 
-test('money is conserved under random faults when half of the workers use pipelined transactions', async () => {
+test('bank transfers keep the total under random faults when half of the clients use pipelined transactions', async () => {
   const readBack = await underChaos(3, (worker) => worker % 2 === 0);
   assert.ok(readBack > 30, `${readBack} values were read back`);
 });

@@ -47,7 +47,7 @@ async function workday(cluster: Cluster, bank: Bank, random: SeededRandom, trans
   await cluster.world.settle(Promise.all(day), 3_600_000);
 }
 
-test('three regions: money is conserved among conflicts, deadlocks, failures of the log and garbage collection', async () => {
+test('bank transfers over three regions keep the total despite conflicts, deadlocks, log failures and GC', async () => {
   for (const seed of [1, 2, 3, 4]) {
     const cluster = await openCluster({ seed, splits: ['m', 's'] });
     const random = new SeededRandom(seed);

@@ -60,7 +60,7 @@ function deafFrom(pd: PdClient): PdClient {
   return pd;
 }
 
-test('the GC safe point advances only after all gateways refuse older reads, even one cut off from PD', async () => {
+test('GC advances only after all SQL servers refuse older reads, even one cut off from the placement driver', async () => {
   const stores = await Stores.open({ seed: 43, stores: 3 });
   const { world } = stores;
   const [collecting, hearing, deaf] = [stores.client(), stores.client(), stores.client(deafFrom(stores.pd))];
@@ -85,7 +85,7 @@ test('the GC safe point advances only after all gateways refuse older reads, eve
   assert.equal((await world.settle(stores.pd.getGcState())).gcSafePoint, safePoint);
 });
 
-test('closing a gateway does not wait for its running GC round', async () => {
+test('a SQL server shuts down without waiting for its running garbage collection', async () => {
   const stores = await Stores.open({ seed: 44, stores: 1 });
   const { storage } = stores.client();
   void storage.collectGarbage(await stores.now(storage));

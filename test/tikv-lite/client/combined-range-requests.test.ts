@@ -52,7 +52,7 @@ function dieAfterPrewrites({ wire }: Client): void {
 }
 
 for (const writes of [['n'], ['n', 'x']]) {
-  test(`writing ${writes} needs no separate validation if a range lock was lost but the range is unchanged`, async () => {
+  test(`a commit of keys ${writes} needs no extra request if its range lock was lost but the range is unchanged`, async () => {
     const { own, holder, settle, prepare, loseLock } = await open();
     await prepare(writes);
     await loseLock();
@@ -61,7 +61,7 @@ for (const writes of [['n'], ['n', 'x']]) {
   });
 
   for (const moves of [false, true])
-    test(`writing ${writes} fails if a range whose lock was lost has changed on ${moves ? 'another' : 'the same'} store`, async () => {
+    test(`a commit of keys ${writes} fails if it lost a range lock and the range changed on ${moves ? 'another' : 'the same'} store`, async () => {
       const { stores, other, holder, settle, prepare, loseLock, intrude } = await open({ moves });
       await prepare(writes);
       await loseLock();
@@ -74,7 +74,7 @@ for (const writes of [['n'], ['n', 'x']]) {
       assert.equal(await stores.read(other.storage, 'n'), 'old');
     });
 
-  test(`writing ${writes} commits in two phases if the leader of the range has moved unnoticed`, async () => {
+  test(`a commit of keys ${writes} rechecks its locked range separately if the Raft leader has moved`, async () => {
     const { stores, own, other, holder, settle, prepare } = await open({ moves: true });
     await prepare(writes);
     await stores.moveLeader('c', 2);
@@ -83,7 +83,7 @@ for (const writes of [['n'], ['n', 'x']]) {
     assert.equal(await stores.read(other.storage, 'n'), 'new');
   });
 
-  test(`writing ${writes} stays committed if the range changes before a prewrite is repeated`, async () => {
+  test(`a commit of keys ${writes} whose reply is lost succeeds even if its locked range changes before the retry`, async () => {
     const { stores, own, other, holder, settle, prepare, loseLock, intrude } = await open();
     await prepare(writes);
     own.wire.trouble.replyLoss = 1;
@@ -98,7 +98,7 @@ for (const writes of [['n'], ['n', 'x']]) {
   });
 }
 
-test('another client completes an async commit whose prewrites have all validated the range', async () => {
+test('another client completes an abandoned commit if every prewrite found its locked range unchanged', async () => {
   const { stores, own, other, holder, settle, prepare } = await open();
   await prepare(['n', 'x']);
   dieAfterPrewrites(own);
@@ -107,7 +107,7 @@ test('another client completes an async commit whose prewrites have all validate
   assert.equal(await stores.read(other.storage, 'x'), 'new');
 });
 
-test('another client rolls an async commit back if the range has changed between its prewrites', async () => {
+test('another client rolls back an abandoned commit if its locked range changed between its prewrites', async () => {
   const { stores, own, other, holder, settle, prepare, loseLock, intrude } = await open();
   await prepare(['n', 'x']);
   own.wire.beforeCall = (_, storeId) => {
@@ -125,7 +125,7 @@ test('another client rolls an async commit back if the range has changed between
 });
 
 for (const change of ['split', 'transfer'])
-  test(`a key range under validation blocks writers, and no longer counts as unchanged after a ${change}`, async () => {
+  test(`a key range that a commit is checking blocks writers, and counts as changed after a region ${change}`, async () => {
     const { stores, holder, settle, regionAt, intrude } = await open({ moves: change === 'transfer' });
     const watch = regionAt('c').rangeLocks.watch(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
     await settle(() => watch.searched);
@@ -135,7 +135,7 @@ for (const change of ['split', 'transfer'])
     assert.ok(!watch.isUnchanged());
   });
 
-test('a range lock is released although a split has separated it from the committed keys', async () => {
+test('a commit releases its range lock even if a split put the range and its writes in different regions', async () => {
   const { stores, holder, settle, prepare, intrude } = await open();
   await prepare(['a', 'x']);
   await stores.split('b');
@@ -223,7 +223,7 @@ async function openApart() {
   return { ...opened, commitAround, loseLock };
 }
 
-test('a read after a commit_ts was reserved waits for that commit, and the resolved ts stays below it', async () => {
+test('once a commit timestamp is reserved, later reads and the change feed wait for that commit', async () => {
   const { stores, own, other, settle, regionAt, commitAround } = await openApart();
   let read: unknown;
   let resolvedTs = 0n;
@@ -239,7 +239,7 @@ test('a read after a commit_ts was reserved waits for that commit, and the resol
 });
 
 for (const loss of ['expiry', 'reload', 'split'])
-  test(`if a commit_ts reservation is lost (${loss}), the transaction commits above the reads made since`, async () => {
+  test(`if a reserved commit timestamp is lost (${loss}), the commit gets one later than all reads since`, async () => {
     const { stores, other, settle, regionAt, commitAround } = await openApart();
     let readTs = 0n as Ts;
     const { commitTs } = await commitAround(async () => {
@@ -251,13 +251,13 @@ for (const loss of ['expiry', 'reload', 'split'])
     assert.ok(commitTs > readTs);
   });
 
-test('a reserved commit_ts precedes a write made after the range was validated and its lock was lost', async () => {
+test('a commit that loses its range lock after checking the range is ordered before a later write to it', async () => {
   const { other, settle, commitAround, loseLock, intrude } = await openApart();
   const { commitTs } = await commitAround(() => loseLock().then(intrude));
   assert.equal(await settle(() => other.storage.snapshot(commitTs).get(key('d'))), undefined);
 });
 
-test('a failed range validation releases the commit_ts reservation and the locks at once', async () => {
+test('a commit that finds its locked range changed frees its reserved timestamp and its locks at once', async () => {
   const { holder, settle, regionAt, loseLock, intrude } = await openApart();
   await loseLock().then(intrude);
   await assert.rejects(

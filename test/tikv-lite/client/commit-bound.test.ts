@@ -17,7 +17,7 @@ async function read(cluster: Cluster, key: Key): Promise<string | undefined> {
 for (const splits of [[], ['b']]) {
   const shape = splits.length === 0 ? 'one region' : 'two regions';
 
-  test(`a transaction over ${shape} skips the schema check if its commit_ts is within the bound`, async () => {
+  test(`a commit over ${shape} skips the schema check while the schema is known to be valid`, async () => {
     const cluster = await openCluster({ splits });
     const allowedUntil = ((await cluster.now()) + (1n << 40n)) as Ts;
     const bound: CommitBound = { allowedUntil, allow: () => Promise.reject(new Error('nobody should ask')) };
@@ -29,7 +29,7 @@ for (const splits of [[], ['b']]) {
     assert.equal(await read(cluster, keyOf('a')), '1');
   });
 
-  test(`a transaction over ${shape} checks the schema at its commit_ts if that exceeds the bound`, async () => {
+  test(`a commit over ${shape} rechecks the schema if it is not known to be valid at commit time`, async () => {
     const cluster = await openCluster({ splits });
     const asked: Ts[] = [];
     const bound: CommitBound = {

@@ -45,7 +45,7 @@ test('a transaction within one region commits in one phase with one Raft proposa
   );
 });
 
-test('two-phase commit: readers roll back after a crash before the primary is committed', async () => {
+test('readers roll back a two-phase commit whose client crashed before committing the primary lock', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   await write(cluster, { a1000: 'old', n1000: 'old' });
   const txn = await cluster.begin('optimistic');
@@ -62,7 +62,7 @@ test('two-phase commit: readers roll back after a crash before the primary is co
   assert.equal(await read(cluster, 'a1001'), undefined);
 });
 
-test('two-phase commit: readers roll forward after a crash once the primary is committed', async () => {
+test('readers complete a two-phase commit whose client crashed after committing the primary lock', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const txn = await cluster.begin('optimistic');
   fillTwoPhase(txn, 'new');
@@ -75,7 +75,7 @@ test('two-phase commit: readers roll forward after a crash once the primary is c
   await cluster.world.run(10);
 });
 
-test('async commit: success was reported before the crash, so readers roll it forward', async () => {
+test('readers complete an async commit whose client crashed after reporting success', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   for (const region of cluster.regions) region.failures.push(undefined, 'store-failed');
   const txn = await cluster.begin('optimistic');
@@ -89,7 +89,7 @@ test('async commit: success was reported before the crash, so readers roll it fo
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('async commit: one region never got its locks, so readers roll it back', async () => {
+test('readers roll back an abandoned async commit whose prewrite never reached one of its regions', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   cluster.regions[0]!.failures.push(undefined, 'store-failed');
   cluster.regions[1]!.failures.push('store-failed');

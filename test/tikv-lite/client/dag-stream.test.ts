@@ -11,7 +11,7 @@ const dag = { scan: { types: [fieldTypes.int()], reverse: false }, executors: []
 const first = { range: { start: keyOf(''), end: keyOf('m') } } as RegionService;
 const away = (): TransactionError => new TransactionError('unavailable', 'no region is to be found');
 
-test('a failed lookup of the next region fails the coprocessor stream without an unhandled rejection', async () => {
+test('a pushed-down scan fails without an unhandled rejection if its next region cannot be located', async () => {
   for (const failsFirst of ['page', 'region']) {
     const turns = failsFirst === 'page' ? [1, 5] : [5, 1];
     const later = (turn: number): Promise<never> =>

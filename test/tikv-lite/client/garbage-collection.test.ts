@@ -29,7 +29,7 @@ async function contents(cluster: Cluster, at: Ts): Promise<string> {
   return pairs.map((pair) => `${pair.key}=${text(pair.value)}`).join(' ');
 }
 
-test('reads at and above the safe point are unchanged, older ones are refused', async () => {
+test('after GC, reads at or after its cutoff timestamp are unchanged, and older reads are refused', async () => {
   for (const asyncScans of [false, true]) {
     const cluster = await openCluster();
     const stamps = await history(cluster, 30);
@@ -58,7 +58,7 @@ test('GC removes all records of deleted keys, even of keys that never existed', 
   assert.equal((await cluster.regions[0]!.read().scan({ start: key('') }, 100, false)).length, 0);
 });
 
-test('GC does not rescan old versions until the safe point has passed another write', async () => {
+test('GC does not scan old versions again until another write has become old enough to collect', async () => {
   const cluster = await openCluster();
   const region = cluster.regions[0]!;
   const collect = (safePoint: Ts): Promise<number> => cluster.world.settle(cluster.storage.collectGarbage(safePoint));

@@ -67,7 +67,7 @@ test('ingestion falls back to a transaction on TiKV and on stores of an earlier 
   }
 });
 
-test('a transaction that lost its lock on a free unique key does not overwrite the entry ingested since', async () => {
+test('a transaction that lost its lock on an unused unique key does not overwrite a bulk-loaded entry', async () => {
   const stores = await Stores.open({ seed: 5, stores: 3 });
   const { storage } = stores.client();
   const key = `${indexRange(7 as TableId, 1 as IndexId).start}u` as Key;

@@ -81,7 +81,7 @@ test('keys with an in-flight commit are not read synchronously until the commit 
   assert.deepEqual(scanned(reader), ['a=1', 'b=1', 'e=2']);
 });
 
-test('ranges in several regions are not scanned from the cache, but a batch get stays synchronous', async () => {
+test('a scan over several regions cannot be served synchronously from the cache, but a batch get can', async () => {
   const cluster = await warmCluster(['d']);
   const reader = cluster.storage.snapshot(await cluster.now());
   assert.equal(scanned(reader), undefined);

@@ -11,7 +11,7 @@ const PREWRITES = 10;
 const names = Array.from({ length: KEYS }, (_, i) => `${i % 2 === 0 ? 'a' : 'n'}${(i * 7919) % KEYS}`);
 
 for (const mode of ['pessimistic', 'optimistic'] as const) {
-  test(`a large commit over two regions writes all rows and leaves lock-only keys unchanged (${mode})`, async () => {
+  test(`a large commit over two regions writes all rows and leaves merely locked keys unchanged (${mode})`, async () => {
     const cluster = await openCluster({ splits: ['m'] });
     await write(cluster, { locked: 'old', a0: 'old' });
     const txn = await cluster.begin(mode);
@@ -52,7 +52,7 @@ test('a large commit that fails on its last key leaves no data, no locks and one
   assert.equal(statuses.length, 1, 'only the primary has a rollback record');
 });
 
-test('a commit that is killed while sorting its keys ends at the next yield and releases its locks', async () => {
+test('a commit that is killed while sorting its keys stops early and releases its locks', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const { machine, world, storage } = cluster;
   let isKilled = false;

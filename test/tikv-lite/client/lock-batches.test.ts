@@ -76,7 +76,7 @@ test('unlocked keys are locked with one request per region', async () => {
   assert.deepEqual(await free(0, ROWS), numbers(0, ROWS));
 });
 
-test('a batch that meets the lock of another transaction locks the keys before it and none after it', async () => {
+test('a batch lock request stops at a key that another transaction holds, and locks only those before it', async () => {
   const { begin, lock, free } = await open(42);
   const holder = await begin();
   await lock(holder, 15, 16);
@@ -95,7 +95,7 @@ test('SKIP LOCKED locks all keys of a batch except the one that another transact
   assert.equal(client.wire.calls.get('pessimisticLockAll'), 5);
 });
 
-test('a batch that waits for one key locks the remaining keys once that key is released', async () => {
+test('a batch lock request that waits for one key locks the remaining keys once that key is released', async () => {
   const { stores, begin, lock, free } = await open(44);
   const holder = await begin();
   await lock(holder, 15, 16);
@@ -107,7 +107,7 @@ test('a batch that waits for one key locks the remaining keys once that key is r
   assert.equal((await waiting).locked.length, ROWS);
 });
 
-test('a batch reports its first duplicate key and keeps the keys before it locked', async () => {
+test('a batch lock request reports its first duplicate key and keeps the keys before it locked', async () => {
   const { begin, lock, free } = await open(45);
   const txn = await begin();
   const claimed = lock(txn, 0, ROWS, { shouldNotExist: true, returnValues: true });
@@ -115,7 +115,7 @@ test('a batch reports its first duplicate key and keeps the keys before it locke
   assert.deepEqual(await free(0, ROWS), numbers(37, ROWS));
 });
 
-test('a key changed after for_update_ts is locked with a write conflict, and the retry succeeds', async () => {
+test('locking a key that changed after the statement began reports a write conflict, and a retry succeeds', async () => {
   const { stores, client, begin, lock, free } = await open(46);
   const txn = await begin();
   const forUpdateTs = await stores.now(client.storage);
@@ -125,7 +125,7 @@ test('a key changed after for_update_ts is locked with a write conflict, and the
   assert.equal((await lock(txn, 0, ROWS)).locked.length, ROWS);
 });
 
-test('a key changed after for_update_ts under the previous leader causes a write conflict', async () => {
+test('locking a key that changed after the statement began conflicts, even after a Raft leader change', async () => {
   const { stores, client, begin, lock } = await open(48);
   await stores.moveLeader(row(12), 1);
   const txn = await begin();
@@ -137,7 +137,7 @@ test('a key changed after for_update_ts under the previous leader causes a write
   await assert.rejects(lock(txn, 10, 30, { forUpdateTs }), { kind: 'write-conflict', key: row(12) });
 });
 
-test('a batch succeeds if the transaction has already written or locked some of its keys', async () => {
+test('a batch lock request succeeds if the transaction has already written or locked some of its keys', async () => {
   const { client, begin, lock } = await open(47);
   const txn = await begin();
   await lock(txn, 3, 5);

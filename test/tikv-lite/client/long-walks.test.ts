@@ -65,7 +65,7 @@ async function halfCommitted(cluster: Cluster, host: RegionHost, keys: readonly 
   return startTs;
 }
 
-test('the locks of a large transaction are resolved page by page until the caller stops waiting', async () => {
+test('the leftover locks of a large transaction are cleaned up in batches, and the caller can stop early', async () => {
   const cluster = await openCluster();
   const { regions, oracle, machine, world } = cluster;
   const { clock, timers } = machine;

@@ -14,7 +14,7 @@ before(async () => {
 
 after(() => target.close());
 
-test(`the interleavings of seeds 1 to ${SEEDS} have outcomes that InnoDB allows`, async () => {
+test(`random interleavings of transactions (seeds 1 to ${SEEDS}) have outcomes that InnoDB allows`, async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const trial = await runTrial(target, generate(seed));
     if (trial.verdict.kind === 'fault') assert.fail(describeTrial(seed, await shrink(target, trial)));

@@ -47,7 +47,7 @@ function verdicts(first: Line, write: Statement, rest: readonly Line[], parents:
   return (['RC', 'RR', 'SER'] as const).map((level) => verdictOf(level, lines, parents)).join();
 }
 
-test('a new row in a locked range is allowed only under READ COMMITTED', () => {
+test('the isolation checker allows an insert into a locked range only under READ COMMITTED', () => {
   assert.equal(verdicts(['A', LOCK, ONE_ROW], INSERT, [], TWO_ROWS), 'allowed,fault,fault');
 });
 
@@ -55,7 +55,7 @@ test('the isolation checker rejects the deletion of a locked row at every isolat
   assert.equal(verdicts(['A', LOCK, ONE_ROW], DELETE, [], 'empty'), 'fault,fault,fault');
 });
 
-test('a plain read sees the newest rows, the snapshot, or a locked range, depending on the level', () => {
+test('the isolation checker lets a repeated SELECT see a concurrent insert only under READ COMMITTED', () => {
   assert.equal(verdicts(['A', READ, ONE_ROW], INSERT, [['A', READ, TWO_ROWS]], TWO_ROWS), 'allowed,fault,fault');
   assert.equal(verdicts(['A', READ, ONE_ROW], INSERT, [['A', READ, ONE_ROW]], TWO_ROWS), 'fault,allowed,fault');
 });
