@@ -60,7 +60,7 @@ async function detectWithApi(apiVersion: kvrpcpb.APIVersion): Promise<boolean> {
   return await detect(opened.add(client, (it) => it.close()));
 }
 
-test('an empty cluster is accepted only with API V1', async () => {
+test('an empty TiKV cluster is accepted only if it uses storage API version 1', async () => {
   assert.equal(await detect(), true);
   await assert.rejects(detectWithApi(kvrpcpb.APIVersion.V2), /uses API V2, but Shoal needs storage.api-version = 1/);
   await assert.rejects(detectWithApi(kvrpcpb.APIVersion.V1TTL), /uses API V1TTL.*enable-ttl = false/);

@@ -44,7 +44,7 @@ test('the table of feature versions is ordered and has no gaps', () => {
   );
 });
 
-test('PD activates a version only when every store supports it, and then refuses older stores', async () => {
+test('PD enables the features of a new version only when all stores support them, and then refuses older stores', async () => {
   const world = new SimulatedWorld(1);
   const env = world.machine('pd');
   const open = () => world.settle(PlacementDriver.open({ env, directory: '/pd' }));

@@ -113,7 +113,7 @@ test('two-phase commit: with all commit replies lost, it succeeds if the rollbac
   for (const key of many) assert.equal(await stores.read(client.storage, key), '1');
 });
 
-test('a commit is undetermined if every prewrite and rollback returns stale-command', async () => {
+test('the outcome of a commit is reported as unknown if every prewrite and rollback gets a stale-command error', async () => {
   const { stores, client } = await open(36);
   const stale = (kind: RegionErrorKind) => new RegionError(kind, 1 as never, 'leadership was lost');
   client.wire.beforeReply = (method) => {
@@ -122,7 +122,7 @@ test('a commit is undetermined if every prewrite and rollback returns stale-comm
   await assert.rejects(commit(stores, client, ['a', 'b']), { kind: 'undetermined' });
 });
 
-test('a prewrite that is resent after not-leader carries the retry flag', async () => {
+test('a prewrite that is resent after a not-leader error is marked as a retry', async () => {
   const { stores, client } = await open(37);
   const retries: unknown[] = [];
   client.wire.beforeCall = (method, _storeId, [request]) => {

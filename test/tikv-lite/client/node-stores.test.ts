@@ -21,7 +21,7 @@ async function openNode(seed: number) {
   return { stores, storage, wire, world: stores.world };
 }
 
-test('a node reads and locks a region that it leads synchronously, and commits without a request', async () => {
+test('if the Raft leader is in the same process, reads and locks are synchronous and a commit needs no RPC', async () => {
   const { stores, storage, wire, world } = await openNode(1);
   assert.equal(text(storage.getLatest(keyOf('a')) as Uint8Array), '1');
   const txn = await stores.begin(storage);
@@ -32,7 +32,7 @@ test('a node reads and locks a region that it leads synchronously, and commits w
   assert.equal(await stores.read(stores.client().storage, 'a'), '2');
 });
 
-test('a node does not read its own replica after the leader has moved, and does again when it returns', async () => {
+test('reads use RPCs after the Raft leader moves to another process, and are local again when it moves back', async () => {
   const { stores, storage, wire } = await openNode(2);
   await stores.moveLeader('a', 3);
   await stores.write(stores.client().storage, { a: '2' });
@@ -45,7 +45,7 @@ test('a node does not read its own replica after the leader has moved, and does 
   assert.equal(text(storage.getLatest(keyOf('a')) as Uint8Array), '2');
 });
 
-test('a node that has lost its majority stops reading its own replica', async () => {
+test('a SQL server stops reading from its in-process replica when that replica loses its Raft quorum', async () => {
   const { stores, storage, world } = await openNode(3);
   for (const other of [2, 3]) stores.crash(other as StoreId);
   await world.run(1000);
@@ -78,7 +78,7 @@ test('the locks of a node that dies in the middle of a commit end long before th
   assert.equal(text(values.get(keyOf('a'))), '1');
 });
 
-test('a transaction on a node keeps its locks for longer than their TTL', async () => {
+test('an open transaction on a combined SQL and storage node keeps its locks for longer than their TTL', async () => {
   const { stores, storage, world } = await openNode(6);
   const txn = await stores.begin(storage);
   await txn.lockKeys([keyOf('a')], { forUpdateTs: txn.startTs, waitTimeoutMs: 0 });
@@ -87,7 +87,7 @@ test('a transaction on a node keeps its locks for longer than their TTL', async 
   await assert.rejects(world.settle(Promise.resolve(waiting)), { kind: 'lock-wait-timeout' });
 });
 
-test('a call to the in-process store yields if the event loop was blocked, and fails without a response', async () => {
+test('a call to the in-process store yields after an event loop stall, and times out if the store never replies', async () => {
   const { stores, wire, world } = await openNode(7);
   const { clock, timers } = stores.cluster.node(OWN).machine;
   let [blockedMs, reply]: [number, unknown] = [0, undefined];
@@ -104,7 +104,7 @@ test('a call to the in-process store yields if the event loop was blocked, and f
   await assert.rejects(world.settle(Promise.resolve(call())), { name: 'StoreUnreachableError', mayHaveRun: true });
 });
 
-test('a read is retried if the store of the node fails with a disk error, at once or later', async (context) => {
+test('a read is retried if the in-process store reports a disk error, synchronously or asynchronously', async (context) => {
   const { stores, storage } = await openNode(8);
   const error = new DiskError('EIO', 'the disk cannot be read');
   const { mock } = context.mock.method(stores.host(OWN).floor(keyOf('a'))!, 'get');

@@ -49,7 +49,7 @@ test('a read resolves the locks of a committed transaction even if an older one 
   assert.equal(await locks(), 20);
 });
 
-test('the locks of one transaction are resolved for a change feed although an older one is alive', async () => {
+test('locks left by a committed transaction are cleaned up although an older transaction is still running', async () => {
   const { storage, settle, region, prewrite, commit, locks } = await open();
   await prewrite(keysOf('a', 20));
   const keys = keysOf('b', 20);
@@ -59,7 +59,7 @@ test('the locks of one transaction are resolved for a change feed although an ol
   assert.equal(await locks(), 20);
 });
 
-test('a change feed that waits for a live transaction does not invalidate its commit timestamp', async () => {
+test('a running transaction can still commit at its chosen timestamp after an attempt to resolve its locks', async () => {
   const { stores, storage, settle, region, prewrite } = await open();
   const keys = keysOf('a', 20);
   const startTs = await prewrite(keys);
@@ -68,7 +68,7 @@ test('a change feed that waits for a live transaction does not invalidate its co
   assert.equal((await settle(region.commit({ keys: keys.slice(0, 1), startTs, commitTs }))).kind, 'ok');
 });
 
-test('DeleteRange removes locks, so a range is destroyed only after its commits have finished', async () => {
+test('pending commits in a key range are completed before it is deleted, since DeleteRange also removes locks', async () => {
   const { storage, wire, settle, region, prewrite, commit, locks } = await open();
   const lost = await prewrite(keysOf('z', 2));
   await settle(region.destroyRange(prefixRange(keyOf('z'))));
@@ -109,7 +109,7 @@ test('a client retries beyond its usual backoff limit while TiKV is busy and sug
   assert.equal(await stores.read(storage, 'a'), '1');
 });
 
-test('locking with onlyIfExists skips a key deleted after for_update_ts, without a write conflict', async () => {
+test('a request to lock only existing keys skips a concurrently deleted key without a write conflict', async () => {
   const { stores, storage, settle } = await open();
   await stores.write(storage, { a: '1' });
   const [locking, deleting] = [await stores.begin(storage), await stores.begin(storage, 'optimistic')];

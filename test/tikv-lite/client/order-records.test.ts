@@ -66,20 +66,20 @@ async function commit(keys: readonly Key[], version = NEWEST_FEATURE_VERSION) {
   return { ...stored, isOnePhase: prewrites.length === 1 && prewrites[0]!.tryOnePc };
 }
 
-test('binlog ordering records stored next to the rows allow one-phase commit and are invisible to reads', async () => {
+test('the extra keys that record write order for the binlog allow one-phase commit and are invisible to reads', async () => {
   for (const count of [1, 200]) {
     const keys = Array.from({ length: count }, (_, i) => rowKey(-i));
     assert.deepEqual(await commit(keys), { rows: count, pairs: 0, isOnePhase: true });
   }
 });
 
-test('binlog ordering records use the old format if version 0.9.0 may read them or a key is very long', async () => {
+test('write order for the binlog is stored in the old format if version 0.9.0 may read it or a key is very long', async () => {
   assert.deepEqual(await commit([rowKey(2), rowKey(1)], 20), { rows: 2, pairs: 1, isOnePhase: false });
   const long = (rowKey(1) + 'x'.repeat(3000)) as Key;
   assert.deepEqual(await commit([rowKey(2), long]), { rows: 2, pairs: 1, isOnePhase: false });
 });
 
-test('a binlog ordering record written by version 0.9.0 is still readable', () => {
+test('the order of writes that version 0.9.0 stored for the binlog is still readable', () => {
   const value = Buffer.from(
     '0100000000000000137480000000000000075f728000000000000001000010000002000000120000000102000010000001',
     'hex',
@@ -94,6 +94,6 @@ test('a binlog ordering record written by version 0.9.0 is still readable', () =
   );
 });
 
-test('a row whose key ends with the marker of a binlog ordering record is not mistaken for one', () => {
+test('a row is not mistaken for binlog metadata when its key ends with the suffix that marks such metadata', () => {
   assert.equal(isOrderRecord(recordKey(TABLE, encodeIntHandle(0x0080808080808080n))), false);
 });

@@ -93,7 +93,7 @@ test('buffered keys of any bytes and length stay readable and sorted across scan
   );
 });
 
-test('buffered keys are found after the hash tables have grown', () => {
+test('the write buffer of a transaction still finds its keys after its hash tables have grown', () => {
   const writes = new PackedWrites(undefined, 0);
   for (let n = 0; n < 100_000; n++) writes.write(`k${n}` as Key, null, n, false);
   for (let n = 0; n < 100_000; n++) assert.equal(writes.get(`k${n}` as Key)?.order, n);

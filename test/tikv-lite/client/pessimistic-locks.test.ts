@@ -44,7 +44,7 @@ test('a waiter gets the lock when the holder commits, and sees the committed val
   assert.deepEqual([cluster.storage.state.locks, cluster.storage.state.waiting], [0, 0]);
 });
 
-test('without returnValues, locking a key changed after forUpdateTs fails, and a newer forUpdateTs succeeds', async () => {
+test('locking a key without reading it fails if it changed after the statement timestamp, but not with a newer one', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const txn = await cluster.begin();
@@ -57,7 +57,7 @@ test('without returnValues, locking a key changed after forUpdateTs fails, and a
   assert.equal(await read(cluster, 'a'), '3');
 });
 
-test('a waiter whose holder rolled back gets the lock at its own forUpdateTs', async () => {
+test('when a lock holder rolls back, the waiting transaction gets the lock without needing a newer timestamp', async () => {
   const cluster = await openCluster();
   const holder = await cluster.begin();
   await lock(cluster, holder, ['a']);
@@ -143,7 +143,7 @@ test('a released lock is granted to the oldest waiting transaction', async () =>
   assert.deepEqual(order, ['old', 'young']);
 });
 
-test('returnValues includes the writes of the transaction itself and omits missing keys', async () => {
+test('a locking read returns the uncommitted writes of its own transaction and omits missing keys', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const txn = await cluster.begin();
@@ -156,7 +156,7 @@ test('returnValues includes the writes of the transaction itself and omits missi
   );
 });
 
-test('locking with shouldNotExist fails for a committed or buffered key, unless the transaction deleted it', async () => {
+test('locking a key for an insert fails if it is committed or buffered, unless the transaction has deleted it', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const txn = await cluster.begin();
@@ -182,7 +182,7 @@ test('an insert of an existing key fails at commit when it was not locked', asyn
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a lock-only transaction commits without a Raft write; keys that a writer only locked cause conflicts', async () => {
+test('a commit without writes skips Raft; one with writes also causes conflicts on keys that it only locked', async () => {
   const cluster = await openCluster();
   const before = cluster.regions[0]!.proposals;
   const reader = await cluster.begin();
@@ -224,7 +224,7 @@ test('a lock that is granted after its transaction has rolled back is released',
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a current read sees what was committed after the transaction began', async () => {
+test('a read of the latest data sees what was committed after the transaction began', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const txn = await cluster.begin();
@@ -234,7 +234,7 @@ test('a current read sees what was committed after the transaction began', async
   assert.equal(text(await txn.currentReader(now).get(key('a'))), '2');
 });
 
-test('a write conflict keeps the lock, so that the statement succeeds when it is redone', async () => {
+test('a lock request that reports a write conflict still takes the lock, so the retried statement succeeds', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const holder = await cluster.begin();

@@ -92,7 +92,7 @@ test('a rollback removes all locks of a large transaction, and rules out a commi
   assert.equal(await read(cluster, 'k4999'), undefined);
 });
 
-test('many prepared transactions do not block a scan, and cached ones get min_commit_ts pushed in parallel', async () => {
+test('a scan is not blocked by 1,100 prepared transactions, and later scans raise their min_commit_ts in parallel', async () => {
   const count = 1100;
   const cluster = await openCluster();
   const { world, storage } = cluster;
@@ -120,7 +120,7 @@ test('many prepared transactions do not block a scan, and cached ones get min_co
   assert.ok(most > 10, `${most} at once`);
 });
 
-test('a change feed blocked by one prepared transaction also pushes the min_commit_ts of later ones', async () => {
+test('a change feed blocked by one prepared transaction also raises the minimum commit timestamp of later ones', async () => {
   const cluster = await openCluster();
   const started: Ts[] = [];
   for (const name of ['a', 'b', 'c']) {

@@ -61,7 +61,7 @@ test('range locks block each other only if their modes conflict, and every mode 
   }
 });
 
-test('locking a range that has changed since it was read returns a newer timestamp', async () => {
+test('locking a range that changed after the transaction began returns a newer timestamp at which to reread it', async () => {
   const { stores, first, holder, settle } = await open();
   await stores.write(first.storage, { d: 'new' });
   assert.ok(((await settle(() => lock(holder, 'c', 'e', 'shared'))) ?? 0n) > holder.startTs);
@@ -90,7 +90,7 @@ test('a range lock survives a split, a leader transfer and a merge', async () =>
   await settle(() => insert(writer, 'g', 1000));
 });
 
-test('a write intent survives a split and a merge', async () => {
+test('a write intent, which makes range locks wait for an uncommitted key, survives a region split and merge', async () => {
   const { stores, holder: writer, settle, begin } = await open();
   writer.put(rowKey(5), bytes('new'));
   await settle(() => defined(writer.ranges, 'ranges').announceWrites());
@@ -110,7 +110,7 @@ test('a write intent survives a split and a merge', async () => {
 });
 
 for (const writes of [undefined, 'e', 'x'])
-  test(`after a crash, a holder that writes ${writes ?? 'nothing'} commits only if its range is unchanged`, async () => {
+  test(`if a crash loses its range lock, a transaction that writes ${writes ?? 'nothing'} commits only if the range is unchanged`, async () => {
     const { stores, holder, settle, begin } = await open();
     const unaffected = await begin();
     await settle(() => Promise.all([lock(holder, 'c', 'f', 'shared'), lock(unaffected, 'g', 'h', 'shared')]));
@@ -188,7 +188,7 @@ test('on TiKV, a range lock does not block an insert, and the lock holder then f
   );
 });
 
-test('over TiKV, the commit fails if the last row of a range was deleted', async () => {
+test('on TiKV, a commit fails if another transaction has deleted the last row of a range that it locked', async () => {
   const { holder, settle, begin } = await open({ isTikv: true });
   await settle(() => lock(holder, 'a', 'c', 'shared').then(() => insert(holder, 'x')));
   const writer = await begin();

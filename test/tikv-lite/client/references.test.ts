@@ -70,7 +70,7 @@ test('if a child insert and the deletion of its parent commit at the same time, 
   );
 });
 
-test('a prepared transaction fails a commit that conflicts on a foreign key, although reads bypass its locks', async () => {
+test('if a child insert or the deletion of its parent is prepared, the commit of the other one fails', async () => {
   for (const childFirst of [true, false]) {
     const { settle, insertChild, deleteParent, prepare } = await open();
     const both = [await settle(insertChild), await settle(deleteParent)];
@@ -93,7 +93,7 @@ test('a transaction cannot be prepared after one that conflicts on a foreign key
   );
 });
 
-test('a child insert commits while an update of its parent is prewritten', async () => {
+test('the insert of a child row commits while an update of its parent row is in the first commit phase', async () => {
   const { settle, begin, lock, insertChild, prepare } = await open();
   const [child, update] = [await settle(insertChild), await settle(begin)];
   await settle(() => lock(update));

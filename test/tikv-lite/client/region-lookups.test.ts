@@ -50,7 +50,7 @@ function start() {
   return { world, env, asked, pd: pd as unknown as PdClient };
 }
 
-test('a region lookup that waited for another lookup sends its own PD request without a backoff', async () => {
+test('concurrent lookups of distant uncached regions each send one request to PD, with no backoff delay', async () => {
   const { world, env, asked, pd } = start();
   const cache = new RegionCache({ ...env, pd, stores: {} as StoreClient });
   const beganMs = world.queue.nowMs;

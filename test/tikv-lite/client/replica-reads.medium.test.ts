@@ -108,7 +108,7 @@ test('a transaction with follower reads sees its own writes and earlier commits'
   assert.equal(await stores.read(storage, 'a'), 'own');
 });
 
-test('a stale read uses the leader until the safe ts reaches its timestamp, and then any replica', async () => {
+test('a read at a past timestamp goes to the leader until replicas have caught up to it, and then to any replica', async () => {
   const { stores, client, all } = await filled(54);
   const { storage } = client;
   const past: Ts = await stores.now(storage);

@@ -26,7 +26,7 @@ test('the 48-bit sequence number of a write is preserved in the write buffer, RP
   assert.equal(orderOf(encodeVersion({ kind: 'put', startTs, commitTs: startTs, value, order })), order);
 });
 
-test('the statement number stops at its maximum, and advances only after a write', async () => {
+test('the statement counter of a transaction advances only after a write, and does not overflow at its maximum', async () => {
   const last = nextStatement(order - 2 ** 28);
   assert.equal(statementOf(last), 2 ** 20 - 1);
   assert.equal(nextStatement(last + 5), last + 5);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { openCluster } from './cluster.ts';
 
-test('a timestamp request fails as unavailable if the TSO bound cannot be saved, and the next one succeeds', async () => {
+test('a timestamp request fails if the timestamp oracle cannot persist its high-water mark; the next one succeeds', async () => {
   const cluster = await openCluster();
   const before = await cluster.now();
   await cluster.world.run(60_000);

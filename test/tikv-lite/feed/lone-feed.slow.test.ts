@@ -29,7 +29,7 @@ test('each committed change is delivered once, with its old value', async () => 
   await host.close();
 });
 
-test('a commit is delivered and resolved within 50 ms without polling', async () => {
+test('a change feed delivers a commit and advances its watermark past it within 50 ms, without polling', async () => {
   const host = await hostWith(2);
   const folding = new Folding(host.lone.feed);
   await reachNow(host, folding);
@@ -67,7 +67,7 @@ test('a subscription delivers the changes after its start timestamp, even one fr
 });
 
 for (const end of ['close', 'crash'] as const) {
-  test(`after a ${end}, a subscriber that was up to date resumes without an incremental scan`, async () => {
+  test(`after a ${end}, a change feed subscriber that was up to date resumes without scanning the stored data`, async () => {
     const host = await hostWith(6);
     await host.write({ row1: 'a', row2: 'b' });
     const middle = await host.storage.currentTs();
@@ -100,7 +100,7 @@ test('a subscriber that missed a few small writes before the last checkpoint res
   await host.close();
 });
 
-test('a crash during a checkpoint loses no change that the previous checkpoint retained', async () => {
+test('the change feed still delivers earlier changes after a crash in the middle of a checkpoint', async () => {
   const host = await hostWith(8);
   const before = await host.storage.currentTs();
   await host.write({ row1: 'a' });
@@ -152,7 +152,7 @@ test('locks, rollbacks and uncommitted writes produce no change events', async (
 });
 
 for (const seed of [11, 12, 13]) {
-  test(`at every resolved ts, the delivered changes reproduce the stored data, seed ${seed}`, async () => {
+  test(`replaying the change feed up to each of its watermarks gives the data stored at that time, seed ${seed}`, async () => {
     const host = new LoneHost(seed);
     await host.open({ splitBytes: 10_000, secondsPerSizeCheck: 1 });
     const random = new SeededRandom(seed);
@@ -186,7 +186,7 @@ for (const seed of [11, 12, 13]) {
   });
 }
 
-test('a slow commit does not block the resolved ts, and the locks of a dead transaction are resolved', async () => {
+test('a slow commit does not stall the change feed, and the locks of a dead transaction are cleaned up', async () => {
   const host = await hostWith(7);
   const folding = new Folding(host.lone.feed);
   const startTs = await host.storage.currentTs();

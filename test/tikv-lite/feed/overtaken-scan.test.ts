@@ -4,7 +4,7 @@ import { MIN_KEY, NO_TS } from '../../../base/index.ts';
 import { ChangesCollectedError } from '../../../tikv-lite/index.ts';
 import { openMemoryStore } from '../../sql/support/memory-store.ts';
 
-test('a subscription fails without a resolved ts if the GC safe point passes it during its initial scan', async (t) => {
+test('a change feed fails and reports no progress if GC passes its start timestamp during its initial scan', async (t) => {
   const { storage, feed, pd, close } = await openMemoryStore();
   t.after(close);
   const after = await storage.currentTs();

@@ -7,7 +7,7 @@ import { singleReplicaRegion } from '../../../tikv-lite/raftstore/open-store.ts'
 
 const REGION = 2 as RegionId;
 
-test('after a Raft snapshot, the buffer of recent writes is trusted only from a newly fetched timestamp', () => {
+test('after a Raft snapshot, the buffer of recent changes counts as complete only from a new timestamp onwards', () => {
   const recent = new RecentWrites();
   recent.restore({ wholeAbove: NO_TS, entries: [] });
   recent.asking();
@@ -20,7 +20,7 @@ test('after a Raft snapshot, the buffer of recent writes is trusted only from a 
   assert.deepEqual(recent.since(REGION, 20n as Ts), []);
 });
 
-test('a checkpoint taken while a Raft snapshot is applied has a different name from one taken afterwards', () => {
+test('checkpoints at the same Raft index get different identifiers during and after a snapshot installation', () => {
   const replica = { region: singleReplicaRegion(1 as StoreId), peerId: 3 as PeerId, index: 90, term: 7 };
   assert.notEqual(
     nameOfCheckpoint([{ ...replica, state: 'applying' }]),

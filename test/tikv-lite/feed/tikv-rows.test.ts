@@ -128,7 +128,7 @@ class ScriptedTikv {
 
 const MANY_KEYS = Array.from({ length: 40 }, (_, i) => `row${(i * 7) % 40}`);
 
-test('a prewrite is delivered with its commit, and dropped with its rollback', async () => {
+test('an uncommitted change from TiKV is delivered when its commit arrives, and dropped when its rollback does', async () => {
   const tikv = new ScriptedTikv();
   const oldValue = Buffer.from('old');
   await tikv.send('initialized', { ...prewrite('row1', 10, 'a'), oldValue }, prewrite('row2', 12, 'b'));
@@ -147,7 +147,7 @@ test('commit, rollback and heartbeat events are handled if they arrive before th
   assert.equal(tikv.settled[0], 21n, 'the rolled-back prewrite is gone');
 });
 
-test('a heartbeat or an earlier flush does not replace the value of a prewrite', async () => {
+test('a change keeps its latest value when TiKV also sends a lock heartbeat or an earlier write of the key', async () => {
   const tikv = new ScriptedTikv();
   await tikv.send('initialized', prewrite('row1', 10, 'long'), prewrite('row1', 10, ''), commit('row1', 10));
   await tikv.send(prewrite('row2', 12, 'second', 2), prewrite('row2', 12, 'first', 1), commit('row2', 12), 20);
@@ -186,7 +186,7 @@ test('a commit without a prewrite fails the subscription', async () => {
   }
 });
 
-test('a subscriber resolves locks only while the resolved ts is stuck, and never sends NotifyTxnStatus', async () => {
+test('a subscriber cleans up locks only while the change feed is stalled, and never sends NotifyTxnStatus to TiKV', async () => {
   const tikv = new ScriptedTikv();
   await tikv.send('initialized');
   const reached = tikv.folding.subscription.reach(30n as Ts);

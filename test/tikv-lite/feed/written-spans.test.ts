@@ -37,14 +37,14 @@ function scanned(recent: RecentWrites, after: number, withoutIndexes = true) {
   return recent.rangesFor({ regionId: REGION, range: EVERYTHING, after: BigInt(after) as Ts, withoutIndexes });
 }
 
-test('after a crash in a bulk load, only the end of the table is rescanned, unless indexes are subscribed', () => {
+test('after a crash in a bulk load, a change feed that needs no index keys rescans only the end of the table', () => {
   const recent = restored();
   for (let id = 0; id < 100; id++) commit(recent, [row(1, id)], 100 + id);
   assert.deepEqual(scanned(restarted(recent), 197), [{ start: row(1, 96), end: row(1, 100) }]);
   assert.deepEqual(scanned(recent, 197, false), [EVERYTHING]);
 });
 
-test('the ranges to rescan cover every newer row, across restarts and with more tables than are tracked', () => {
+test('the key ranges that a lagging subscriber rescans cover all rows it missed, across restarts and many tables', () => {
   const step = fc.record({
     tables: fc.constantFrom(1, 3, 600),
     first: fc.nat(5),
@@ -71,7 +71,7 @@ test('the ranges to rescan cover every newer row, across restarts and with more 
   );
 });
 
-test('after a Raft snapshot, an older subscriber rescans the whole region, also after a restart', () => {
+test('a subscriber that resumes from before a Raft snapshot rescans the whole region, also after a restart', () => {
   const recent = restored();
   recent.replaced(REGION);
   for (const ts of [20, 40]) {
@@ -82,7 +82,7 @@ test('after a Raft snapshot, an older subscriber rescans the whole region, also 
   }
 });
 
-test('old-format feed state without written ranges forces a full scan, and the new format only appends to it', () => {
+test('change feed state saved in the old format causes a full rescan, and stays a prefix of its new encoding', () => {
   const without = Buffer.from('0101016308000000000000003200', 'hex');
   const all = decodePersistedWrites(without);
   assert.deepEqual(scanned(restored(all[0]), 49), [EVERYTHING]);

@@ -44,7 +44,7 @@ test('a sorted batch has the same Raft log encoding as its individual puts', () 
   assert.deepEqual(encodeWrite(7, [before, run, behind]), encodeWrite(7, [before, ...run.puts(), behind]));
 });
 
-test('a sorted batch written into a cached tombstone range is not skipped by scans', () => {
+test('scans find keys that a sorted batch wrote into a range that was cached as holding only deleted keys', () => {
   const stretches = new TombstoneRanges();
   const range = { start: keyAt(10), end: keyAt(20) };
   stretches.survey(range, false).end({ edge: range.end, since: NO_TS, pairs: 100 });

@@ -101,7 +101,7 @@ test('a scan that is larger than the cache evicts no other blocks, and the cache
   assert.ok(blockCacheBytes > 1 << 20 && blockCacheBytes + indexBytes <= 1.25 * (2 << 20), `${blockCacheBytes} bytes`);
 });
 
-test('a full block cache keeps blocks of small entries encoded, so that more of them fit', async (t) => {
+test('a full block cache keeps blocks of small entries prefix-compressed, so that more of them fit', async (t) => {
   const { engine, readsOf } = await flushedRows(t, 0, 2 << 20);
   const keys = Array.from({ length: 30_000 }, (_, row) => keyOf(`${'d'.repeat(100)}${100_000 + row}`));
   await engine.write(

@@ -107,7 +107,7 @@ test('the time spent reading a large value does not count as a slow disk', async
   assert.equal(level.isSlow, false);
 });
 
-test('on a slow disk, a command is suspended only once to fetch all its keys', async (t) => {
+test('on a slow disk, an MVCC operation on many keys waits for the disk once instead of once per key', async (t) => {
   const { cached } = await open(t);
   let runs = 0;
   const texts = await runCommand(

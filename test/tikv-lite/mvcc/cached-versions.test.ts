@@ -64,7 +64,7 @@ test('a snapshot read older than thousands of writes gets the old version from t
   assert.ok(reads.older > 0);
 });
 
-test('a version committed late with an older commit_ts is visible to reads before the newest version', () => {
+test('a version committed out of timestamp order is visible to snapshots between it and the next newer version', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);

@@ -35,7 +35,7 @@ class Pipelined {
   }
 }
 
-test('reading flushed keys returns their newest generation, and an empty value for a delete', () => {
+test('a transaction that flushed writes before commit reads back the newest, and an empty value for a delete', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', 'primary'], ['put', 'a', '1'], ['put', 'b', '1'], ['insert', 'c', LONG]);
   txn.flush(2, ['delete', 'a'], ['put', 'b', LONG], ['put', 'c', 'short']);
@@ -43,7 +43,7 @@ test('reading flushed keys returns their newest generation, and an empty value f
   assert.deepEqual(txn.read('c', 'b', 'a', 'x', 'b', 'd'), ['a=', `b=${LONG}`, 'c=short', 'd=late']);
 });
 
-test('reading flushed keys omits lock-only keys, locks of other transactions and committed values', () => {
+test('reading back uncommitted flushed writes omits keys that are only locked, other transactions and committed data', () => {
   const txn = new Pipelined();
   txn.space.put('committed', 5, 6);
   txn.space.prewrite('other', 7);
@@ -52,7 +52,7 @@ test('reading flushed keys omits lock-only keys, locks of other transactions and
   assert.deepEqual(txn.read('committed', 'other', 'pessimistic', 'locked'), []);
 });
 
-test('a pipelined transaction commits the newest flushed generation of each key', () => {
+test('a transaction that flushes a key to the store several times commits the value of the newest flush', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', '1'], ['put', 'a', '1']);
   txn.flush(2, ['put', 'a', LONG]);
@@ -71,7 +71,7 @@ test('the rollback record of a flushed key survives later rollbacks of other tra
   assert.equal(txn.space.reader.transactionRecord(keyOf('a'), ts(10)).kind, 'rolled-back');
 });
 
-test('a reader pushes the min_commit_ts of a pipelined transaction, and a commit below it fails', () => {
+test('a reader raises the minimum commit timestamp of a transaction with flushed writes; a commit below it fails', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', LONG], ['put', 'a', '1']);
   const lock = txn.space.locks.get(keyOf('a'))!;
@@ -83,7 +83,7 @@ test('a reader pushes the min_commit_ts of a pipelined transaction, and a commit
   assert.equal(txn.space.commit('p', 10, 21), 'ok');
 });
 
-test('a heartbeat raises the min_commit_ts of the primary, and a later flush does not lower it', () => {
+test('a transaction heartbeat raises the minimum commit timestamp, and flushing more writes does not lower it', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', LONG]);
   const beat = { primary: keyOf('p'), startTs: txn.startTs, adviseTtlMs: 700, minCommitTs: ts(40) };
@@ -95,7 +95,7 @@ test('a heartbeat raises the min_commit_ts of the primary, and a later flush doe
   assert.equal(txn.space.lockOn('p'), 'delete 10 ttl 700 min 40');
 });
 
-test('a flush raises max_ts for an insert, but not for a put', () => {
+test('flushing an uncommitted insert raises the highest read timestamp (max_ts), but flushing a put does not', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'a', '1']);
   assert.equal(txn.space.maxTs.current, NO_TS);

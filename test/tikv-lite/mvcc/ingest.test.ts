@@ -17,7 +17,7 @@ function put(space: KeySpace, keys: string, areDistinct = false, asOf = 5): stri
   return left.join('');
 }
 
-test('ingested pairs have commit_ts 0 and are visible at every timestamp', () => {
+test('bulk-loaded keys have commit timestamp 0 and are visible at every timestamp', () => {
   const space = new KeySpace();
   assert.equal(put(space, 'abc'), '');
   assert.equal(space.scan(1), 'a=old b=old c=old');
@@ -37,14 +37,14 @@ test('ingestion does not overwrite an existing version, a delete or a rollback r
   assert.equal(space.prewrite('c', 10), 'write-conflict self-rolled-back', 'the rollback stands');
 });
 
-test('ingestion rejects a pair whose key was deleted before the timestamp that the pair was read at', () => {
+test('a bulk load rejects a key that was deleted before the snapshot from which the loaded data was read', () => {
   const space = new KeySpace();
   space.put('a', 10, 11, { op: 'delete' });
   space.put('b', 20, 21, { op: 'delete' });
   assert.equal(put(space, 'abc', false, 15), 'a');
 });
 
-test('a transaction prewritten before an ingestion replaces the pair on commit and keeps it on rollback', () => {
+test('a write that is pending during a bulk load replaces the loaded value on commit, and leaves it on rollback', () => {
   const space = new KeySpace();
   for (const key of ['a', 'b', 'c']) space.prewrite(key, 10, { op: key === 'a' ? 'delete' : 'put' });
   assert.equal(put(space, 'abc'), '');
@@ -67,7 +67,7 @@ test('ingestion of unique keys rejects those that are locked, deleted or have a 
   assert.equal(space.scan(11), 'a=v10 c=old f=old');
 });
 
-test('a fixed-width batch is ingested like individual pairs, or declined if one of its keys has a version', () => {
+test('the bulk load fast path for equal-length keys stores the same records, and is refused if a key has a version', () => {
   for (const tails of [['aaaa'], ['aaaa', 'aaab'], ['aaaaa', 'aaaab', '\xffaaaa']]) {
     const pairs = new FixedWidthPairs(
       keyOf('k'),
@@ -88,7 +88,7 @@ test('a fixed-width batch is ingested like individual pairs, or declined if one 
   }
 });
 
-test('a fixed-width batch whose keys do not ascend fails an assertion', () => {
+test('a bulk load of equal-length keys fails an assertion if they are not in ascending order', () => {
   for (const tails of ['aaaabaaaab', 'aaaabaaaaa', 'baaaaabbbb'])
     assert.throws(() => new FixedWidthPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /ascending keys/);
 });

@@ -94,7 +94,7 @@ test('a batch of locks that starts and ends with index keys but contains rows is
   assert.equal(told(written(new KeySpace(), mixed)).areOfIndexes, false);
 });
 
-test('the old values of keys that were committed meanwhile are read in one scan', async () => {
+test('the CDC before-images for a batch of locks are read in one scan if its keys have since been overwritten', async () => {
   const space = lockedSpace();
   const operations = written(space, mutations.toReversed());
   const expected = await told(operations).changes(space.engine, () => true);

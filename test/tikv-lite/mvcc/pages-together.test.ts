@@ -7,7 +7,7 @@ import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { historyRange } from '../../../tikv-lite/mvcc/keys.ts';
 import { runCommand } from '../../../tikv-lite/mvcc/reader.ts';
 
-test('a command that needs asynchronous history reads for 100 keys is re-executed only once', async () => {
+test('an MVCC operation that must load old versions of 100 keys from disk is retried once, not once per key', async () => {
   const keys = Array.from({ length: 100 }, (_, i) => `key ${i}` as Key);
   const onDisk: KvReader = {
     get: () => undefined,

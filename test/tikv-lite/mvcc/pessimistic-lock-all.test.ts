@@ -54,7 +54,7 @@ test('relocking keys of the same transaction keeps the greater for_update_ts', (
   );
 });
 
-test('with isPersisted, a lock record is written for each key', () => {
+test('a request for durable pessimistic locks writes a lock record for each key', () => {
   const space = new KeySpace();
   const result = lockAll(space, 12, { isPersisted: true });
   assert.ok(result.kind === 'ok');

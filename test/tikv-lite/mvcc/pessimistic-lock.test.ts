@@ -218,7 +218,7 @@ for (const row of rows) {
   });
 }
 
-test('a pessimistic lock request raises max_ts only with shouldNotExist or returnValues', () => {
+test('a lock request raises the highest read timestamp (max_ts) only if it checks existence or returns values', () => {
   const space = new KeySpace();
   space.lock('a', 10, 12);
   assert.equal(space.maxTs.current, 0n);
@@ -228,7 +228,7 @@ test('a pessimistic lock request raises max_ts only with shouldNotExist or retur
   assert.equal(space.maxTs.current, ts(14));
 });
 
-test('pessimistic rollback drops own pessimistic locks up to a for_update_ts and nothing else', () => {
+test('a pessimistic rollback releases only the pessimistic locks that its transaction took up to a given timestamp', () => {
   const space = new KeySpace();
   space.lock('a', 10, 12);
   space.unlock('a', 10, 11);

@@ -71,7 +71,7 @@ test('a pessimistic prewrite of 13 keys that skip the conflict check commits in 
   assert.equal(lookups(new KeySpace(), mutations, 11).kind, 'one-pc');
 });
 
-test('a late pessimistic prewrite without locks finds the rollback of its transaction on the primary', () => {
+test('a prewrite that arrives after its transaction rolled back fails, even if it asks to skip conflict checks', () => {
   const space = new KeySpace();
   space.rollback('k00', 10);
   const mutations = inserts(2).map((mutation): Mutation => ({ ...mutation, op: 'put', action: 'skip-check' }));

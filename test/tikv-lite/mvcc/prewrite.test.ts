@@ -487,7 +487,7 @@ test('a prewrite that meets locks on several keys reports all of them and writes
   assert.equal(space.lockOn('a'), '');
 });
 
-test('prewrite lists the secondaries in the primary’s lock only', () => {
+test('a prewrite stores the list of the other keys of its transaction only in the lock on the primary key', () => {
   const space = new KeySpace();
   const mutations = ['a', 'b'].map((name) => ({ op: 'put' as const, key: keyOf(name), value: new Uint8Array(1) }));
   assert.equal(space.prewriteAll(mutations, 10, 'a', { secondaries: [keyOf('b')] }), 'ok min 10+1');

@@ -5,7 +5,7 @@ import { History } from './random-histories.ts';
 const count = Number(process.env['HISTORIES'] ?? 3000);
 const firstSeed = Number(process.env['SEED'] ?? 1);
 
-test(`${count} random histories from seed ${firstSeed} agree with the oracle`, () => {
+test(`${count} random sequences of MVCC operations from seed ${firstSeed} give the results of a reference model`, () => {
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
     try {
       new History(seed).run();

@@ -48,7 +48,7 @@ function openGate() {
   };
 }
 
-test('replicated proposals wait until the event loop is idle, four have gathered, or 8 ms have passed', () => {
+test('writes to a replicated region are batched until the event loop is idle, four are waiting, or 8 ms have passed', () => {
   const propose = openGate();
   assert.deepEqual([propose(0.01, 0), propose(1, 1), propose(1, 0)], [1, 3, 8]);
 });

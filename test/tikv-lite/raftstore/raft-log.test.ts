@@ -163,7 +163,7 @@ test('fully truncated segments are recycled, and their hard states are preserved
   await directory.remove();
 });
 
-test('the Raft log reopens if a dropped segment leaves a gap that only a later truncation point explains', async () => {
+test('the Raft log reopens after a segment file is deleted, even if its truncation is recorded after later entries', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([
@@ -192,7 +192,7 @@ for (const { replacedFrom, truncated } of [
   { replacedFrom: 23, truncated: 26 },
   { replacedFrom: 26, truncated: 25 },
 ]) {
-  test(`the log reopens if entries were overwritten from ${replacedFrom} and the segment of the first ones was dropped`, async () => {
+  test(`the Raft log reopens after entries from index ${replacedFrom} are overwritten and the oldest segment is deleted`, async () => {
     const directory = await temporaryDirectory();
     const log = await open(directory.path);
     await log.write([
@@ -219,7 +219,7 @@ for (const { replacedFrom, truncated } of [
   });
 }
 
-test('entries without a predecessor or a truncation point are reported as corruption', async () => {
+test('a gap before Raft log entries is reported as corruption unless a log truncation accounts for it', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   log.region(ONE).truncate(7, 1);

@@ -21,7 +21,7 @@ test('an arbitrary region boundary divides user keys and their encoded forms ide
   );
 });
 
-test('a boundary that nearly equals an encoded key compares the same way after decoding', () => {
+test('a region boundary that is a truncated or altered encoded key sorts the same against that key after decoding', () => {
   const change = fc.tuple(fc.nat(40), unit);
   fc.assert(
     fc.property(key(20), change, fc.nat(40), (user, [at, byte], length) => {

@@ -80,7 +80,7 @@ test('a busy event loop is not reported as a slow disk', () => {
   assert.equal(latency.isSlow([2, 300]), false, 'it is not slower than most');
 });
 
-test('a recurring store fault stays reported twice as long each time, until a minute passes without it', () => {
+test('the time for which a store counts as unhealthy doubles with each fault, and resets after a minute without one', () => {
   const trouble = new Hysteresis(0);
   let nowMs = 0;
   const lasts = (): number => {

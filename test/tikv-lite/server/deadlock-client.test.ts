@@ -44,7 +44,7 @@ test('the remote deadlock detector replies to each request, and returns the cycl
   assert.equal(await client.ask(DETECTOR, { kind: 'detect', edge: edge(3n, 1n) }), undefined);
 });
 
-test('a store rejects deadlock detection requests until it becomes the detector', async (context) => {
+test('a store rejects deadlock detection requests until it becomes the deadlock detector of the cluster', async (context) => {
   let isDetector = false;
   const client = await openClient(context, () => {
     if (!isDetector) throw new Error('this store is not the deadlock detector');

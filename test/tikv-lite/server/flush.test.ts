@@ -51,7 +51,7 @@ function shown(pairs: readonly { readonly key: Uint8Array | string; readonly val
   });
 }
 
-test('over gRPC, flushed writes can be read back and are committed by resolving the locks of the region', async (context) => {
+test('over gRPC, writes sent ahead of the commit can be read back, and resolving their locks commits them', async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   const service = cluster.nodes[0]!.channel.client(tikvpb.TikvDefinition);
   const startTs = await cluster.storage.currentTs();
@@ -113,7 +113,7 @@ test('over gRPC, flushed writes can be read back and are committed by resolving 
   assert.deepEqual(shown([...now].map(([key, value]) => ({ key, value }))).sort(), [`a=${LONG}`, 'p=1']);
 });
 
-test('over BatchCommands, flushed writes can be read back, and a reader rolls them back once they expire', async (context) => {
+test('on a batched gRPC stream, writes sent ahead of the commit can be read back, and are rolled back once expired', async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   const { storage, stores, nodes } = cluster;
   const target = contextOf(cluster, 'p');

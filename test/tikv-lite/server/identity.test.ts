@@ -26,7 +26,7 @@ function outcomeOf(stream: MessageStream<unknown, never>): Promise<void> {
   return new Promise((resolve, reject) => stream.onClose((error) => (error === undefined ? resolve() : reject(error))));
 }
 
-test('a store checks the cluster id and the store id of each kind of call', async (context) => {
+test('a store rejects RPCs that are addressed to another cluster id or store id', async (context) => {
   const { driver, nodes } = await openNetworkedCluster(context, 1);
   const { address, node } = nodes[0] ?? assert.fail('there is a store');
   const { clusterId } = driver;

@@ -122,7 +122,7 @@ test('a standalone store does not split hot regions', async () => {
   assert.equal(lone.node.store.regions.length, 1);
 });
 
-test('a store directory from before the embedded PD opens with its regions and data, and reuses no id', async () => {
+test('a data directory from a version without an embedded placement driver keeps its data and reuses no id', async () => {
   const host = new Host(4);
   const { machine, world, memory } = host;
   const { clock, disk } = machine;

@@ -13,7 +13,7 @@ const MIB = 1 << 20;
 const KEYS = [...'abc'].map(keyOf);
 const SOON = { timeoutMs: 10_000 };
 
-test('reads of large values are paged with singlePage, and returned in one response without it', async (context) => {
+test('a read of large values returns a partial page if it asks for one page, and otherwise everything at once', async (context) => {
   const { storage, nodes } = await openNetworkedCluster(context, 1);
   const { node, channel } = nodes[0]!;
   for (const [at, key] of KEYS.entries()) {

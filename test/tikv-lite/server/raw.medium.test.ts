@@ -134,7 +134,7 @@ test('compare-and-swap returns the previous value, and only one of several concu
   assert.equal(racers.filter(({ succeed }) => succeed).length, 1);
 });
 
-test('a raw split uses the given key unencoded, and a stale epoch is rejected with both regions', async (context) => {
+test('a region split in raw KV mode uses the key unencoded, and outdated requests get an error with both regions', async (context) => {
   const { raw, rpc, regionOf } = await openRaw(context);
   await raw.put(['a', '1'], ['m', '2'], ['z', '3']);
   const before = contextOf(regionOf('a'));

@@ -67,7 +67,7 @@ test('no scan response exceeds 4 MiB, even if the rows suddenly get wider', asyn
   }
 });
 
-test('a batch get that fails as a whole on an in-memory lock reads the other keys afterwards', async (context) => {
+test('a batch get returns all keys although TiKV first rejects the whole request because one key is locked', async (context) => {
   const { storage } = await openNetworkedCluster(context, 1, { isTikvOnly: true });
   const keys = [0, 1, 2].map(keyAt);
   await write(storage, keys, Buffer.from('old'));

@@ -74,7 +74,7 @@ class Flushing {
   }
 }
 
-test('flushed writes can be read back, and block readers and the resolved ts until they commit', async () => {
+test('writes flushed before commit are readable by their transaction, and block other readers and the CDC watermark', async () => {
   const txn = await Flushing.open();
   assert.deepEqual(await txn.flush(1, { p: '1', a: '1' }), { kind: 'ok' });
   assert.deepEqual(await txn.flush(2, { a: LONG, b: '2' }), { kind: 'ok' });
@@ -86,7 +86,7 @@ test('flushed writes can be read back, and block readers and the resolved ts unt
   assert.equal(txn.region.pending.resolvedTs(220n as Ts), 220n);
 });
 
-test('a flush whose proposal is rejected leaves no locks and keeps those of the previous flush', async () => {
+test('a flush of uncommitted writes that Raft rejects adds no locks, and keeps those of the previous flush', async () => {
   const txn = await Flushing.open();
   await txn.flush(1, { p: '1', a: LONG });
   txn.kv.failures.push('server-is-busy');
@@ -99,7 +99,7 @@ test('a flush whose proposal is rejected leaves no locks and keeps those of the 
 });
 
 for (const isApplied of [true, false]) {
-  test(`after a flush of unknown outcome that was ${isApplied ? '' : 'not '}applied, locks match the stored state`, async () => {
+  test(`in-memory locks match the stored ones after a write of locks with unknown outcome was ${isApplied ? '' : 'not '}applied`, async () => {
     const txn = await Flushing.open();
     await txn.flush(1, { p: '1', a: '1' });
     txn.kv.failures.push('stale-command');
@@ -112,7 +112,7 @@ for (const isApplied of [true, false]) {
   });
 }
 
-test('a flush cannot be read back until its Raft entry is applied', async () => {
+test('a transaction cannot read back the writes that it flushed to the store until their Raft entry is applied', async () => {
   const txn = await Flushing.open();
   await txn.flush(1, { p: '1', a: '1' });
   txn.kv.hold();
@@ -123,7 +123,7 @@ test('a flush cannot be read back until its Raft entry is applied', async () => 
   assert.deepEqual(await txn.flushed('a', 'b'), [`a=${LONG}`, 'b=2']);
 });
 
-test('a flush rejected after a split leaves no lock for the key that moved to another region', async () => {
+test('a flush of uncommitted writes rejected after a split leaves no lock on the key that moved to another region', async () => {
   const txn = await Flushing.open();
   await txn.flush(1, { a: '1', p: '1' });
   txn.kv.hold();
@@ -138,7 +138,7 @@ test('a flush rejected after a split leaves no lock for the key that moved to an
   await assert.rejects(async () => await txn.region.bufferBatchGet([keyOf('p')], START), { kind: 'key-not-in-region' });
 });
 
-test('a flush that meets the lock of another transaction fails and writes nothing', async () => {
+test('a flush of uncommitted writes fails and writes nothing if another transaction has locked one of its keys', async () => {
   const txn = await Flushing.open();
   const other = {
     mutations: [{ op: 'put' as const, key: keyOf('b'), value: bytes('other') }],

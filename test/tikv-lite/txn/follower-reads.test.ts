@@ -109,7 +109,7 @@ test('a hibernated leader with an expired lease serves the first read without a 
   assert.deepEqual(asked, [leader.peer.storeId]);
 });
 
-test('a follower read raises the max_ts of the leader to its timestamp', async () => {
+test('a follower read raises the highest read timestamp (max_ts) that the leader tracks', async () => {
   const stores = await Stores.open({ seed: 36, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: '1' });

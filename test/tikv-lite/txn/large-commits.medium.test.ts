@@ -107,7 +107,7 @@ class Host extends LoneHost {
   }
 }
 
-test('a large update is one Raft entry with two records for each row, and reads each row once', async (t) => {
+test('a large update commits as one Raft entry with the old and new version of each row, and reads each row once', async (t) => {
   const host = await Host.withRows();
   let reads = 0;
   const get = host.memory.get.bind(host.memory);
@@ -138,7 +138,7 @@ for (const [rows, bytes] of [
   [1, 17 << 20],
   [50, 100 << 10],
 ] as const) {
-  test(`long values are written once, without locks: ${rows} of ${bytes} bytes`, async (t) => {
+  test(`a commit of ${rows} values of ${bytes} bytes writes each value once and no lock records`, async (t) => {
     const host = new Host(1);
     await host.open();
     const counts = host.countWrites(t);
@@ -229,7 +229,7 @@ test('no read sees a partial result while a large commit is being applied', asyn
   await host.settle(committed);
 });
 
-test('a later Raft entry is applied without waiting for the large one', async () => {
+test('a small write is applied without waiting for an earlier large commit that is still being applied', async () => {
   const host = await Host.withRows();
   const { committed } = await host.commitUntil(await host.update(), 'proposed');
   const [region] = host.store.regions;
@@ -243,7 +243,7 @@ test('a later Raft entry is applied without waiting for the large one', async ()
 });
 
 for (const stage of STAGES) {
-  test(`a power cut leaves all rows or none: ${stage}`, async () => {
+  test(`a large commit keeps all its rows or none after a power cut at this stage: ${stage}`, async () => {
     const host = await Host.withRows();
     const after = await host.storage.currentTs();
     await host.commitUntil(await host.update(), stage);
@@ -346,7 +346,7 @@ test('a conflict on the last key fails an optimistic commit as a whole', async (
   assert.deepEqual(await host.contents(), { ...allRows(OLD), [LAST]: 'other' });
 });
 
-test('a commit_ts beyond the schema lease of the transaction is not used without a schema check', async () => {
+test('a large commit checks the schema again if its timestamp is past the time for which the schema is known valid', async () => {
   const host = await Host.withRows();
   const commitBound = {
     allowedUntil: ((await host.storage.currentTs()) + (1000n << 18n)) as Ts,

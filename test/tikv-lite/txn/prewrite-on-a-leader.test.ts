@@ -40,7 +40,7 @@ function request(key: string, startTs: bigint, more: Partial<PrewriteRequest> = 
   };
 }
 
-test('a new leader rejects one-phase and async commit until max_ts is synced, but accepts ordinary prewrites', async () => {
+test('a new leader accepts only ordinary two-phase commits until it has fetched a fresh timestamp', async () => {
   const { region, answer } = await lead();
   const refused = { kind: 'max-timestamp-not-synced' };
   assert.deepEqual(await region.prewrite(request('a', 10n, { tryOnePc: true })), refused);
@@ -51,7 +51,7 @@ test('a new leader rejects one-phase and async commit until max_ts is synced, bu
   assert.deepEqual(await region.prewrite(request('a', 10n, { tryOnePc: true })), { kind: 'one-pc', commitTs: 101n });
 });
 
-test('after a merge, one-phase commit is rejected until max_ts is synced again', async () => {
+test('after a region merge, one-phase commit is rejected until the leader has fetched a fresh timestamp', async () => {
   const { cluster, region, answer } = await lead();
   answer(100n as Ts);
   await Promise.resolve();

@@ -79,7 +79,7 @@ test('the error for a stale epoch lists the region and the one that was split of
   assert.deepEqual(ranges?.sort(), [false, true]);
 });
 
-test('reads and writes succeed with a stale conf_ver in the region epoch', async () => {
+test('reads and writes succeed although the request has an outdated membership version (conf_ver) of the region', async () => {
   const { context, leader } = await contextOf(stores, 'a');
   const epoch = { confVer: context.epoch.confVer - 1, version: context.epoch.version };
   assert.equal(String(await get(stores, leader.peer.storeId, { ...context, epoch }, 'a')), '1');

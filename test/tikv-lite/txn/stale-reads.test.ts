@@ -38,7 +38,7 @@ async function untilSafe(stores: Stores, key: string, ts: Ts, storeIds: readonly
   await stores.cluster.until(`stores ${storeIds.join()} are safe to read at ${ts}`, isSafe);
 }
 
-test('each replica serves stale reads up to its safe ts, and returns data-is-not-ready above it', async () => {
+test('a replica serves reads up to the timestamp at which its data is complete, and rejects later ones as not ready', async () => {
   const stores = await Stores.open({ seed: 41, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: 'one' });
@@ -60,7 +60,7 @@ test('each replica serves stale reads up to its safe ts, and returns data-is-not
   for (const storeId of [1, 2, 3]) assert.equal(await staleRead(stores, 'a', storeId, second), 'two');
 });
 
-test('the safe ts of a hibernated region advances without waking it', async () => {
+test('the newest timestamp allowed for stale reads advances in a hibernating region without waking it', async () => {
   const stores = await Stores.open({ seed: 42, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: 'one' });
@@ -77,7 +77,7 @@ test('the safe ts of a hibernated region advances without waking it', async () =
   });
 });
 
-test('the safe ts does not pass a transaction whose commit is still in progress', async () => {
+test('the newest timestamp allowed for stale reads stays below a commit that is still in progress', async () => {
   const stores = await Stores.open({ seed: 43, stores: 3 });
   const { storage, wire } = stores.client();
   await stores.write(storage, { a: 'old' });
@@ -95,7 +95,7 @@ test('the safe ts does not pass a transaction whose commit is still in progress'
   await stores.world.settle(committing);
 });
 
-test('the safe ts stops advancing on a deposed leader, and advances on the other stores', async () => {
+test('the newest timestamp allowed for stale reads stops on a deposed leader, and advances on the other stores', async () => {
   const stores = await Stores.open({ seed: 44, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: 'one' });
@@ -143,7 +143,7 @@ test('all replicas serve stale reads again after a split and after a merge', asy
   for (const storeId of [1, 2, 3]) assert.equal(await staleRead(stores, 'z', storeId, after), '26');
 });
 
-test('the safe ts of a store for a range is the minimum over its regions', async () => {
+test('the newest timestamp allowed for stale reads of a key range is the minimum over its regions', async () => {
   const { stores, ts } = await splitAndSafe(46);
   const { regions } = stores.cluster.node(2).store;
   const least = stores.safe(2 as StoreId).least(regions, { start: '' as Key });

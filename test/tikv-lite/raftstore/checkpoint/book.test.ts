@@ -93,7 +93,7 @@ test('a checkpoint whose first part is missing is ignored', () => {
   assert.equal(book.replicas, undefined);
 });
 
-test('a record of a snapshot being applied updates the state of that replica in the current checkpoint', () => {
+test('logging the start of a snapshot installation updates only that replica in the current checkpoint', () => {
   const book = new CheckpointTracker();
   for (const item of checkpointItems(replicas(3, 5))) book.note(item, 1);
   book.note({ kind: 'applying', replica: replica(2, 80, 'applying'), replaced: [] }, 1);

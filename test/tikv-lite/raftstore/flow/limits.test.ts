@@ -29,7 +29,7 @@ class Host {
   }
 }
 
-test('a hot region gets half of the proposal budget, and each further one half of the remainder', () => {
+test('a busy region may use half of the limit on pending Raft proposals, and each further one half of the rest', () => {
   const host = new Host();
   const [first, second, third] = [host.region(), host.region(), host.region()];
   assert.equal(host.fill(first, 10), 50);
@@ -51,7 +51,7 @@ test('a proposal larger than the limit is accepted when no other is pending', ()
   assert.equal(host.flow.refusal(5 * LIMIT, host.region()), undefined);
 });
 
-test('completed proposals release their share of the budget', () => {
+test('completed Raft proposals no longer count towards the limit on pending proposals', () => {
   const host = new Host();
   const region = host.region();
   const taken = host.fill(region, 10);
@@ -76,7 +76,7 @@ test('a stalled Raft log write gradually lowers the proposal limit to zero', () 
   assert.equal(host.flow.pressure.level, 0);
 });
 
-test('backpressure names the worst backlog: log write time, engine stall or log size', () => {
+test('a throttled write reports the main cause: slow Raft log writes, a storage engine stall or the log size', () => {
   const calm = { logWriteMs: 0, engineWaitMs: 0, raftLogSegments: 3 };
   assert.equal(pressureOf(calm).level, 0);
   assert.match(pressureOf({ ...calm, engineWaitMs: 3000 }).reason, /engine has taken no writes for 3000 ms/);
@@ -113,7 +113,7 @@ test('appends from other stores are refused above a byte limit, and accepted aga
   assert.equal(flow.arrivedBytes, 0);
 });
 
-test('small writes do not inflate the wait estimate for a large value, and a few are admitted alongside it', () => {
+test('small writes do not inflate the estimated time for a 64 MiB write, and a few are accepted while it is pending', () => {
   let nowMs = 0;
   const log = { segmentCount: 1, writtenBytes: 0 };
   const flow = new FlowControl({ log, monotonicMs: () => nowMs });

@@ -95,7 +95,7 @@ test('on a slow disk, a hot region is throttled until the disk recovers, and a l
   assert.deepEqual(after, { count: 0, bytes: 0 });
 });
 
-test('a store whose disk stalls for seconds rejects proposals and raises its slow score', async () => {
+test('a store whose disk stalls for seconds rejects writes and reports a higher disk slowness score', async () => {
   const cluster = await Cluster.start({ seed: 12, stores: 1, maxProposalBytes: LIMIT });
   const region = await cluster.untilLed(FIRST_REGION);
   const { store, machine } = cluster.node(1);

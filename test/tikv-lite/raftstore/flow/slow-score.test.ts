@@ -19,25 +19,25 @@ class Rounds {
   }
 }
 
-test('the slow score doubles in each round with 10% slow writes, up to 100', () => {
+test('the disk slowness score of a store doubles in each interval in which 10% of writes are slow, up to 100', () => {
   const rounds = new Rounds();
   const scores = Array.from({ length: 8 }, () => rounds.next(9, 1));
   assert.deepEqual(scores, [2, 4, 8, 16, 32, 64, 100, 100]);
 });
 
-test('the slow score rises slightly with few slow writes, and falls with only fast ones', () => {
+test('the disk slowness score of a store rises slightly if few writes are slow, and falls if all are fast', () => {
   const rounds = new Rounds();
   assert.ok(Math.abs(rounds.next(199, 1) - 1.05) < 1e-9);
   assert.equal(rounds.next(100, 0), 1);
 });
 
-test('the slow score rises when no write completes at all', () => {
+test('the disk slowness score of a store rises when no write completes at all', () => {
   const rounds = new Rounds();
   assert.equal(rounds.next(0, 0, ROUND_MS), 2);
   assert.equal(rounds.next(0, 0, 2 * ROUND_MS), 4);
 });
 
-test('the slow score takes five minutes to fall from 100 to 1', () => {
+test('the disk slowness score of a store takes five minutes to fall from 100 (worst) to 1 (healthy)', () => {
   const rounds = new Rounds();
   for (let i = 0; i < 7; i++) rounds.next(0, 1);
   assert.equal(rounds.score.value, 100);

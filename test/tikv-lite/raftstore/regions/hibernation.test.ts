@@ -33,7 +33,7 @@ test('idle regions send nothing but one heartbeat per store', async () => {
   assert.deepEqual(sleepers(cluster), [20, 20, 20]);
 });
 
-test('a proposal wakes its region on all stores, and no other', async () => {
+test('a write to an idle (hibernating) region wakes all its replicas, and no other region', async () => {
   const cluster = await asleep(22, 5);
   await cluster.put(FIRST_REGION, 'dz', '2');
   await cluster.world.run(100);

@@ -77,7 +77,7 @@ function regionsOn(cluster: Cluster, storeId: number): readonly RegionId[] {
   return cluster.node(storeId).store.regions.map(({ regionId }) => regionId);
 }
 
-test('a snapshot of a merge target replaces the stale replica of the merge source', async () => {
+test('a Raft snapshot of a merged region replaces a leftover replica of the region that it absorbed', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 61, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);
@@ -96,7 +96,7 @@ test('a snapshot of a merge target replaces the stale replica of the merge sourc
   assert.deepEqual(regionsOn(cluster, away), [middle, right]);
 });
 
-test('a stale merge source is destroyed if its target was removed from the store, and a new replica can join', async () => {
+test('a leftover replica of an absorbed region is deleted if the merged region left the store; a new one can join', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 62, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);
@@ -125,7 +125,7 @@ async function mergeUnseen({ cluster, regions: [left, middle], away }: Parts): P
   return second;
 }
 
-test('a stale merge source is destroyed if its target was never initialized on the store', async () => {
+test('a leftover replica of an absorbed region is deleted if the merged region was never initialized on the store', async () => {
   const parts = await threeRegions({ seed: 65, stores: 3 });
   const { cluster, regions, away } = parts;
   const [, middle, right] = regions;
@@ -135,7 +135,7 @@ test('a stale merge source is destroyed if its target was never initialized on t
   await cluster.until('both are gone', () => regionsOn(cluster, away).join() === String(right), 60_000);
 });
 
-test('a new replica of a merge target initializes on a store that still has the stale source', async () => {
+test('a new replica of a merged region initializes on a store that still has a replica of the absorbed region', async () => {
   const parts = await threeRegions({ seed: 66, stores: 3 });
   const { cluster, regions, away } = parts;
   const [, middle, right] = regions;

@@ -58,7 +58,7 @@ async function untilMerged(cluster: Cluster, source: RegionId): Promise<void> {
   assert.equal(Buffer.from(leader.read().get('da' as Key) ?? []).toString(), '2');
 }
 
-test('a merge completes if the source replica on the store of the target leader has truncated needed entries', async () => {
+test('a region merge completes even if the store that leads it has truncated log entries of the absorbed region', async () => {
   const { cluster, source } = await aboutToMerge(61);
   const target = (await cluster.untilLed(TARGET)).region;
   for (const storeId of [2, 3]) replica(cluster, storeId, source).log.release('applied');

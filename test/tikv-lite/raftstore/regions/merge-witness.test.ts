@@ -21,7 +21,7 @@ for (const [what, confVer, version, installedVersion, passed, sourceVersion = 3]
   ['did so and went on by its own log, which took over nothing', 5, 11, 8, true, 9],
   ['came by a snapshot at the very version that the merge would have made', 4, 9, 9, false, 8],
 ] as readonly (readonly [string, number, number, number, boolean, number?])[]) {
-  test(`a target that ${what} ${passed ? 'proves' : 'does not prove'} that the merge can no longer commit`, () => {
+  test(`a merge target region that ${what} ${passed ? 'proves' : 'does not prove'} that the merge can no longer commit`, () => {
     assert.equal(
       isPastMergeEpoch(expected, sourceAt(sourceVersion), { epoch: { confVer, version }, installedVersion }),
       passed,

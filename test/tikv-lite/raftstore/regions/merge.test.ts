@@ -75,7 +75,7 @@ test('a region merges into its left neighbor, and the result can be split and me
   await cluster.until('all have it', () => cluster.nodes.every((node) => node.contents(DATA).length === 3));
 });
 
-test('a merge source rejects requests, and serves again when a split of the target rolls the merge back', async () => {
+test('a region being merged into a neighbor rejects requests, and serves again if a split there aborts the merge', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 44, stores: 3 });
   const target = await cluster.untilLed(right);
   const before = target.region;
@@ -136,7 +136,7 @@ test('a merge is rejected if the target is not adjacent, has a stale epoch or is
   await refused(smaller);
 });
 
-test('observers see the new range of the merge target before the source is removed', async () => {
+test('event listeners see the enlarged range of a merged region before the absorbed region is removed', async () => {
   const seen: string[] = [];
   const observer: RegionObserver = {
     lostLeadership: (regionId) => seen.push(`lost ${regionId}`),

@@ -24,7 +24,7 @@ async function refusal(cluster: Cluster, storeId: number): Promise<RegionError> 
   throw new Error('the read was not refused');
 }
 
-test('a read index read on any replica sees all acknowledged writes, also in a hibernated region', async () => {
+test('a read through Raft ReadIndex on any replica sees all acknowledged writes, also in a hibernating region', async () => {
   const cluster = await Cluster.start({ seed: 1, stores: 3 });
   for (let i = 0; i < 20; i++) {
     await cluster.put(FIRST_REGION, KEY, `${i}`);
@@ -36,7 +36,7 @@ test('a read index read on any replica sees all acknowledged writes, also in a h
   for (const storeId of [3, 2, 1]) assert.equal(await valueAt(cluster, storeId), '19');
 });
 
-test('under message loss, a read index read returns the latest value or read-index-not-ready', async () => {
+test('under message loss, a read through Raft ReadIndex returns the latest value or fails as not ready', async () => {
   const cluster = await Cluster.start({ seed: 2, stores: 3 });
   cluster.loss = 0.1;
   for (let i = 0; i < 20; i++) {
@@ -78,7 +78,7 @@ test('a read on a lagging follower waits until the missing entries are applied',
   assert.equal(await valueAt(cluster, behind), 'after');
 });
 
-test('a follower read waits until the observers on the leader have processed its timestamp', async () => {
+test('a follower read waits until the beforeReplicaRead hook on the leader has finished with the read timestamp', async () => {
   const asked: { readonly storeId: StoreId; readonly readTs: Ts }[] = [];
   const waiting: (() => void)[] = [];
   const cluster: Cluster = await Cluster.start({
@@ -125,7 +125,7 @@ test('a hibernated leader with an expired lease confirms its leadership in one r
   assert.equal(Buffer.from(leader.read().get(KEY) ?? []).toString(), 'one');
 });
 
-test('a follower read of a merge source fails with proposal-in-merging-mode', async () => {
+test('a follower read of a region that is being merged into another fails with proposal-in-merging-mode', async () => {
   const cluster = await Cluster.start({ seed: 7, stores: 3 });
   await cluster.put(FIRST_REGION, KEY, 'one');
   const ids = cluster.splitIds((await cluster.untilLed(FIRST_REGION)).region);

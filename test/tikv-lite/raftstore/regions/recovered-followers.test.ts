@@ -31,7 +31,7 @@ test('a follower that was reported as down is reported as recovered as soon as i
   assert.deepEqual(leader.statistics.report().pendingPeers, []);
 });
 
-test('a new leader stops reporting peers as pending once they respond', async () => {
+test('a new leader stops reporting followers as lagging once they respond', async () => {
   let recovered = 0;
   const cluster = await Cluster.start({ seed: 52, stores: 3, observers: () => [{ recovered: () => recovered++ }] });
   await cluster.untilLed(FIRST_REGION);

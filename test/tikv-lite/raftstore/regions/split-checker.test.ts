@@ -83,7 +83,7 @@ test('a region with too many keys is split, however small they are', async () =>
   );
 });
 
-test('raw data is split like transactional data, and at raw keys', async () => {
+test('a region with non-transactional (raw KV) data is split like any other, but at unencoded keys', async () => {
   const cluster = await checked(36, {});
   const { store } = cluster.node(1);
   for (let i = 0; i < 1000; i++) {
