@@ -52,7 +52,7 @@ test('a file that is changed, truncated, reordered or renamed fails authenticati
   }
 });
 
-test('a late append at an old offset does not truncate an encrypted file, and appends do not break an open reader', async () => {
+test('a delayed append by a former writer does not truncate an encrypted file, and appends do not break open readers', async () => {
   const disk = await diskWithKeys();
   const [former, current] = [await open(disk), await open(disk)];
   await former.extend('log', 0, [Buffer.from('a')]);

@@ -58,7 +58,7 @@ test('a CompleteMultipartUpload request that ends without a result is retried', 
   await upload();
 });
 
-test('an upload fails if its object does not exist afterwards', async (t) => {
+test('a multipart upload fails if S3 responds with status 200 but has not created the object', async (t) => {
   for (const [body, message] of [
     ['', /ends without CompleteMultipartUploadResult/],
     [

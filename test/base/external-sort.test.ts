@@ -43,7 +43,7 @@ function sorter(isContinuous: boolean, memoryBytes?: number) {
   return { files, sort, addRun, expectNext };
 }
 
-test('a sort with too many runs for one merge uses several passes and one file, and is stable', async () => {
+test('an external sort that needs several merge passes is stable and uses only one temporary file', async () => {
   for (const [blockBytes, fanIn] of [
     [1, 64],
     [100 << 20, 2],

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { LogCopy } from '../../binlog/index.ts';
 import { artificialRotate } from '../../binlog/serve/stream-events.ts';
 
-test('a copied binlog file keeps its name when the checksum of the ROTATE event begins with a digit', async () => {
+test('copying a binlog does not mistake a digit in the checksum of a ROTATE event for part of the file name', async () => {
   const names = new Set<string>();
   let digits = 0;
   for (let serverId = 1; serverId <= 200; serverId++) {

@@ -74,7 +74,7 @@ test('a binlog node stops until RESET MASTER if changes that it missed are garba
   }
 });
 
-test('a new binlog node copies the additional binlogs that it cannot regenerate, and then appends identical events', async () => {
+test('a new binlog node copies the MariaDB binlog and the parallel streams from a peer, then appends identical events', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, directory, sql } = server;
   const names = ['mariadb', 'stream1', 'stream2'];

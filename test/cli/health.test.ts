@@ -47,7 +47,7 @@ test('failures that a process reports about itself are listed as cluster health 
   ]);
 });
 
-test('a placement driver with the data of another cluster is not reported again for the requests that it refuses', () => {
+test('a placement driver already reported as belonging to another cluster gets no second alert for refusing requests', () => {
   const refusing = report('pd', 'p:1', { details: { current: { foreignRequests: 3 } } });
   assert.deepEqual(messages({ ...ASSESSED, problems: [problem('pd-wrong-cluster', '')] }, refusing), []);
 });

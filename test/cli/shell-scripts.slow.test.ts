@@ -126,7 +126,7 @@ test('a script does not continue after its connection is lost', async () => {
   deepEqual([code, out], [1, '']);
 });
 
-test('a literal with an emoji is text on a utf8mb3 connection', async () => {
+test('a string literal with an emoji is returned as text, not binary, on a utf8mb3 connection', async () => {
   const connection = await createConnection({ uri: server.url, charset: 'utf8_general_ci' });
   const [, fields] = await connection.query<RowDataPacket[]>(`SELECT 'ü😀' AS a, x'ff' AS b`);
   await connection.end();

@@ -83,7 +83,7 @@ test('the bytes of a script reach the server unchanged', async () => {
   equal(code, 1);
 });
 
-test('SET NAMES does not change how a script is sent', async () => {
+test('the shell sends non-ASCII characters of a script unchanged after SET NAMES', async () => {
   const { output } = await shell([], Buffer.from("SET NAMES utf8mb4;\nSELECT HEX('é') AS h;"));
   equal(output, 'h\nC3A9\n');
 });

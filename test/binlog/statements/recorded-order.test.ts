@@ -44,7 +44,7 @@ async function eventsOf(options: LoggedServerOptions): Promise<readonly string[]
   }
 }
 
-test('binlog events are the same whether transactions or stores record the order of writes, also after spilling', async () => {
+test('binlog events are the same when the order of writes comes from metadata records, in memory or spilled to disk', async () => {
   const expected = await eventsOf({});
   assert.deepEqual(await eventsOf({ hasOrderRecords: true }), expected);
   assert.deepEqual(await eventsOf({ hasOrderRecords: true, memoryBytes: 1 << 16 }), expected);

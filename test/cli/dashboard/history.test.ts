@@ -58,7 +58,7 @@ test('dashboard rates are summed over all SQL servers, and percentiles come from
   assert.deepEqual(graphs.lag, []);
 });
 
-test('the metrics of a dead process are kept for an hour, and are fetched in full after a missed poll', async () => {
+test('the dashboard keeps the metrics of a dead process for an hour, and fetches the whole history of a new process', async () => {
   const histories = new MemberHistories<{ atMs: number }>();
   const update = (nowMs: number, instances: readonly string[]) => {
     const entries = Array.from({ length: nowMs / MINUTE_MS }, (_, at) => ({ atMs: (at + 1) * MINUTE_MS }));

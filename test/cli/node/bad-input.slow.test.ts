@@ -70,7 +70,7 @@ test('a copy of a data directory cannot join the cluster of its original', async
   assert.deepEqual(await a.column(STORES), [a.address]);
 });
 
-test('a node started from a copied data directory, without the pd folder, is refused while the original runs', async (context) => {
+test('a copy of a running node is refused even if the copy omits the placement driver data', async (context) => {
   const [a, b, copy] = await openSites(context);
   await Promise.all([a.node().ready(), b.node('--join', a.address).ready()]);
   await b.end('SIGTERM');
