@@ -109,7 +109,7 @@ describe('the SQL examples of the manual', () => {
     });
   }
 
-  it('every statement that the test fixtures refer to appears in the manual', () => {
+  it('every SQL example that is listed as parse-only or as needing setup still exists in the manual', () => {
     const all = [...examples.values()].flat().join('\n');
     for (const text of ONLY_PARSED) assert.ok(all.includes(text), text);
     for (const [page, { preconditions = {} }] of Object.entries(FIXTURES)) {

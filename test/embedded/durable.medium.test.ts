@@ -130,7 +130,7 @@ test("a server's binlog continues after embedded use of its directory, and resta
   await rm(directory, { recursive: true });
 });
 
-test('the directory of another database is refused and left alone', async () => {
+test('opening a MySQL data directory fails and adds no files to it', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'shoal-durable-'));
   await writeFile(join(dataDir, 'ibdata1'), '');
   await rejects(Shoal.create({ dataDir }), /holds the data of MySQL/);

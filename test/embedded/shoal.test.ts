@@ -132,7 +132,7 @@ test('a snapshot file of an earlier version opens', async () => {
   deepEqual((await db.query('SHOW TABLES')).rows.length, 1);
 });
 
-test('a new database reports MySQL version 8.4, and an older one 8.0 until it is reconfigured', async () => {
+test('a new database reports MySQL 8.4, and one from an older Shoal release reports 8.0 until mysqlVersion is set', async () => {
   const announced = async (db: Shoal) =>
     (await db.query('SELECT LEFT(VERSION(), 3) AS version, 0 /*!80400 + 1 */ /*!90000 + 2 */ AS ran')).rows;
   await using fresh = await Shoal.create();

@@ -24,7 +24,7 @@ test('a connection over a Unix socket counts as secure transport and as coming f
   equal(existsSync(socketPath), false);
 });
 
-test('an abandoned socket is replaced, and a live socket or another file is not', async () => {
+test('listen() replaces a stale Unix socket file, but refuses a socket in use or a regular file', async () => {
   const [live, abandoned, file] = [join(directory, 'live'), join(directory, 'abandoned'), join(directory, 'file')];
   const listening = await db.listen(live);
   await rejects(db.listen(live), /another server listens on it/);

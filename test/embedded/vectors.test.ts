@@ -25,7 +25,7 @@ test('a VECTOR column created by Shoal 0.12.0 keeps its raw bytes until it is co
   assert.deepEqual(await values(), [Float32Array.of(1, 2, 3), Float32Array.of(4, 5, 6)]);
 });
 
-test('a binary vector parameter with NaN is refused, even if an earlier row of the INSERT uses TO_VECTOR()', async () => {
+test('an INSERT that mixes TO_VECTOR() values and binary vector parameters rejects a parameter with NaN', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE t (e VECTOR(1))');
   await assert.rejects(db.query("INSERT INTO t VALUES (TO_VECTOR('[1]')), (?)", [Float32Array.of(Number.NaN)]), /NaN/);

@@ -88,7 +88,7 @@ describe('the filter for known differences from MySQL', () => {
     });
   }
 
-  it('tolerates a warning on only one of Shoal and MySQL if the other would raise it too but skips that row', async () => {
+  it('tolerates different warnings in Shoal and MySQL if the evaluation order of conditions explains them', async () => {
     const difference: Difference = { aspect: 'warnings', ours: 'Warning 1365 Division by 0', theirs: 'none' };
     assert.equal(
       await explain('SELECT {1} FROM r1 t1 WHERE {{{1} / {t1.c1}} AND {t1.id > 1}}', difference),

@@ -226,7 +226,7 @@ test('hexadecimal values are decoded for binary columns', async () => {
   ]);
 });
 
-test('neither an invisible column nor an empty one shifts the values of a file without a header', async () => {
+test('appending a file without a header skips invisible table columns and keeps empty fields in position', async () => {
   for (const file of ['5,,6\n', workbook('<row><c r="A1"><v>5</v></c><c r="C1"><v>6</v></c></row>')]) {
     await db.run('CREATE TABLE t (hidden INT INVISIBLE, a INT, b INT, c INT)');
     const { columns, rows } = await imported(db, file, { append: true, header: false });

@@ -98,7 +98,7 @@ const NESTERS: readonly (readonly [string, string])[] = [
   ['@a := ', ''],
 ];
 
-test('more than 50 chained IF calls become a CASE, and 2,000 fail with error 1436', () => {
+test('more than 50 nested IF() calls are parsed as one CASE, and 2,000 exceed the nesting limit (error 1436)', () => {
   const chain = (links: number): string => `SELECT ${'IF(a, b, '.repeat(links)}c${')'.repeat(links)}`;
   const kindOf = (text: string): string | undefined => {
     const query = parse(text);

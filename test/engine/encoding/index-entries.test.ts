@@ -129,7 +129,7 @@ test(`encoded index column values sort in the same order as the original values 
   }
 });
 
-test('an index key of integers equals its separately encoded columns, whichever row was encoded before it', () => {
+test('an index encoder that is reused for many rows produces correct keys for NULL and boundary integers', () => {
   const signed = column(1, 'signed', fieldTypes.bigint());
   const unsigned = column(2, 'unsigned', { ...fieldTypes.bigint(), unsigned: true });
   const schema = table([id, signed, unsigned], []);

@@ -81,7 +81,7 @@ test('patterns that exceed the time, stack or nesting limit fail with the error 
   assert.throws(() => new Regex('('.repeat(1_000), FLAGS), { errno: 3700 });
 });
 
-test('a long regex search finds the correct matches, and reports only once that it is slow', () => {
+test('a regex search with heavy backtracking finds the correct matches and calls the slow-search callback once', () => {
   const regex = new Regex('(a+)+(b)', FLAGS);
   const text = `${'a'.repeat(14)}!aab ${'a'.repeat(14)}!ab`;
   let told = 0;
@@ -109,7 +109,7 @@ test('a paused regex search can be resumed step by step while other searches use
   assert.throws(() => stepsOf(`${'a'.repeat(60)}!`), { errno: 3699 });
 });
 
-test('case-insensitive matching uses the same set of characters for every variant of an ASCII letter, even a non-ASCII one', () => {
+test('all case variants of an ASCII letter, such as k, K and the Kelvin sign, are case variants of each other', () => {
   for (let code = 0; code < 128; code++) {
     for (const variant of caseVariants(code) ?? []) {
       assert.deepEqual(

@@ -51,7 +51,7 @@ test('ranking functions other than ROW_NUMBER give tied rows the same value', as
   ]);
 });
 
-test('the default frame ends with the peers of the current row', async () => {
+test('the default window frame includes the rows that tie with the current row in the sort order', async () => {
   const functions = [
     windowFunction('sum', column(1)),
     windowFunction('last_value', column(1)),

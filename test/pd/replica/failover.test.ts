@@ -59,7 +59,7 @@ test('PD leader failover takes at most 1.3 s in the median and 1.6 s at worst', 
   assert.ok(median <= 1300 && longest <= 1600, `median ${median} ms, longest ${longest} ms`);
 });
 
-test('idle PD members send ten messages a second, only the leader timer fires, and the lease holds', async () => {
+test('an idle PD group keeps its leader lease with about ten messages a second and few timer wake-ups', async () => {
   const { world, counts, leading } = await start(1);
   const leader = leading();
   Object.assign(counts, { messages: 0, timers: 0 });

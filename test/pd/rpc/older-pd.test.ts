@@ -23,7 +23,7 @@ async function connect(context: TestContext) {
   return { client, driver };
 }
 
-test('on an older PD, the txn safe point is saved where TiKV clients read it, and stops at service safe points', async (context) => {
+test('on an older PD, the transaction safe point is published for TiKV clients and cannot pass a GC barrier', async (context) => {
   const { client, driver } = await connect(context);
   assert.deepEqual(await client.getGcState(), { gcSafePoint: 0n, txnSafePoint: 0n });
   await client.setGcBarrier('backup', ts(300), 60);

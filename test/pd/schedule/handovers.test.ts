@@ -57,7 +57,7 @@ test('ongoing splits delay leader balancing, but for no more than a minute', asy
 
 for (const isScattered of [false, true]) {
   const how = isScattered ? 'are scattered' : 'are balanced';
-  test(`after a long series of splits, leaders ${how} at the rate at which the regions were created`, async () => {
+  test(`after many region splits, Raft leaders ${how} gradually, at about the rate of the splits`, async () => {
     const cluster = await start(3, 4);
     const { world, driver, regions } = cluster;
     const steps = 20;

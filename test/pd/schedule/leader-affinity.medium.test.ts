@@ -140,7 +140,7 @@ test('in a five-node cluster, a node gets and keeps replicas of the regions that
   assert.deepEqual([cluster.leadersOn(2), cluster.instructions], [30, instructions]);
 });
 
-test('leaders of regions that commit together move to one store, but not within ten minutes of a scatter request', async () => {
+test('leaders of regions that share transactions move to one store, but not within ten minutes of being scattered', async () => {
   const { cluster, leaders, run } = await start({ together: 6 });
   await run(40);
   assert.equal(new Set(leaders(6)).size, 1);
@@ -158,7 +158,7 @@ test('leaders of regions that commit together move to one store, but not within 
   assert.equal(new Set(leaders(6)).size, 1);
 });
 
-test('no node is preferred for leaders when an even load starts and stops, although nodes report at different times', () => {
+test('staggered load reports from equally loaded nodes do not make PD prefer one node for Raft leaders', () => {
   for (let startS = 10; startS < 20; startS++) {
     const activities = new StoreActivities();
     for (let nowS = 0; nowS < 80; nowS++) {

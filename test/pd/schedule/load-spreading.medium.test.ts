@@ -153,7 +153,7 @@ test('with hot-region-store-cpu 0, a hot region of a store that is not saturated
   assert.equal(cluster.regions.length, 3);
 });
 
-test('a region of a saturated store is not split if the two-phase commits would cost more', async () => {
+test('a hot region is not split if the added cross-region commits would outweigh the benefit', async () => {
   const cluster = await measured(SATURATED);
   const flowOf = cluster.flowOf ?? assert.fail();
   cluster.flowOf = (region) => ({ ...flowOf(region), writeRequests: 10_000, spanningWrites: 0.9 });

@@ -57,7 +57,7 @@ test('a store with a full disk receives no leaders until it has recovered', asyn
   assert.ok(await cluster.world.run(12 * HEARTBEAT_MS, () => cluster.leadersOn(3) > 0));
 });
 
-test('a store without heartbeats counts as unreachable, unless a peer reports that only its link to PD is down', async () => {
+test('a store without heartbeats is shown as unreachable, or as cut off from PD if another store reports that', async () => {
   const cluster = await clusterOf(3);
   cluster.kill(3);
   await cluster.world.run(3 * HEARTBEAT_MS);

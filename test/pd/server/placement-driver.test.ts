@@ -118,7 +118,7 @@ test('a store cannot register with an old or invalid version, id 0, or the addre
   assert.ok(((await client.getStore(2 as StoreId))?.lastHeartbeatMs ?? 0) > 0);
 });
 
-test('PD lists the regions of a reported split at once, with their leaders on the same store, and persists them', async () => {
+test('when a region split is reported, PD immediately lists the new regions with their leaders, and persists them', async () => {
   const { world, machine, client } = await bootstrapped(5);
   const whole = aRegion({ id: 2 });
   client.regionHeartbeat(aHeartbeat(whole, { term: 9 }));

@@ -7,7 +7,7 @@ function appendsTo(messages: readonly Message[], to: number): readonly Message[]
   return messages.filter((message) => message.type === 'MsgApp' && message.to === to);
 }
 
-test('entries commit once a majority has them, and reach the other nodes with the next message', () => {
+test('entries commit once a majority has them, and a node that missed them catches up after a heartbeat', () => {
   const net = new Net(3);
   net.elect(1);
   net.drops = (message) => message.to === 3;
