@@ -9,7 +9,7 @@ test('locking transactions are serializable, and two runs of one seed are the sa
   assert.deepEqual(await runLocks(planLocks(3, 6)), first);
 });
 
-test('on TiKV, locking transactions are serializable and no child loses its parent', async () => {
+test('on TiKV, locking transactions are serializable and foreign keys leave no orphan rows', async () => {
   const { failure, tail, marks } = await runLocks(planLocks(3, 4), { isTikvOnly: true, raceShare: 0.5 });
   assert.equal(failure, undefined, tail.join('\n'));
   assert.ok(marks.has('commit rejected') && !marks.has('lockRanges'));

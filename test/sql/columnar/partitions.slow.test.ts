@@ -126,7 +126,7 @@ test('an exchanged partition does not show the values of a dropped column', asyn
   assert.deepEqual(await answerOf(client, 'select count(fresh) as n from receiver'), [{ n: 0 }]);
 });
 
-test('a partitioned table gets an automatic replica that has its rows', async () => {
+test('an automatically created columnar replica contains the rows of all partitions', async () => {
   await client.query(`create table auto (id int, day int) ${RANGES}`);
   await client.query('insert into auto values (1, 1), (2, 11), (3, 21)');
   server.sql.columnar?.replicas.note([defined(server.sql.catalog.snapshot().table('d', 'auto'), 'it exists').id], 1e9);

@@ -133,7 +133,7 @@ test('a correlated subquery such as 0.2 * AVG(x) aggregates only the groups that
   assert.match(String(row?.['EXPLAIN']), /Group aggregate: avg.*actual time=\S+ rows=1 /);
 });
 
-test('the optional side of an outer join is aggregated first, unless an aggregate counts the rows without a match', async () => {
+test('the right table of a LEFT JOIN is aggregated before the join, unless the query uses COUNT(*)', async () => {
   const query = (aggregates: string): string =>
     `select name, ${aggregates} from buyer b left join sale s on s.buyer = b.id group by b.id, name`;
   assert.match(await planOf(query('count(s.id), sum(amount), avg(amount), min(day)')), /partial count/);

@@ -62,7 +62,7 @@ function scan(cache: PartCache, slots: readonly CacheSlot<number>[]): number {
 
 const slotsOf = (length: number): CacheSlot<number>[] => Array.from({ length }, () => new CacheSlot());
 
-test('a scan that is larger than the cache keeps what fits, and evicts nothing that is in use', () => {
+test('a scan larger than the cache is cached in part, without evicting frequently read data', () => {
   const cache = new PartCache(cacheBudget(1_010_000));
   const [hot, large, next] = [slotsOf(4), slotsOf(30), slotsOf(10)];
   scan(cache, hot);

@@ -99,7 +99,7 @@ test('a replica of version 0.12.0 is loaded, and compaction converts its JSON do
   fed.check();
 });
 
-test('after a step of compaction, the next one waits for as long as that step took', async (t) => {
+test('compaction pauses after each step for as long as the step took', async (t) => {
   const fed = new FedReplica(await diskWithFilesOf('0.12.0'), tableOf([fieldTypes.json()]));
   fed.nowMs = 1;
   await fed.resume();

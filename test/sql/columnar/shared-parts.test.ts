@@ -42,7 +42,7 @@ test('concurrent and later requests for the same result share it, even if the fi
   assert.equal(runs.length, 1);
 });
 
-test('a request waiting for a shared computation runs it if the first request is cancelled, and shares its error', (context) => {
+test('a shared computation restarts if the first requester cancels, and a failure reaches all other requesters', (context) => {
   const { runs, request } = sharing(context);
   const [first, second, third, gone] = [request(), request(), request(), request()];
   gone.stop();

@@ -99,7 +99,7 @@ test('a derived table with LIMIT is computed only once when a LATERAL subquery o
   for (const engine of ['tikv', 'tiflash']) assert.match(await planOn(engine, sql), /outer_rows/);
 });
 
-test('a subquery that may fail is joined after ORDER BY and LIMIT, and the rows keep their order', async () => {
+test('a subquery that could divide by zero is joined after ORDER BY and LIMIT, preserving row order', async () => {
   const sql = `select id, (select sum(amount) / b.id ${SALES}) as v from buyer b order by id desc limit 59`;
   assert.doesNotMatch(await planOn('tiflash', sql), REPEATED);
   assert.deepEqual(
@@ -177,7 +177,7 @@ test('a query that was planned for columnar replicas uses indexes in a transacti
   assert.deepEqual(logged, [{ n: 9000 }]);
 });
 
-test('JSON_TABLE of a dimension table runs before the join, unless it may fail', async () => {
+test('JSON_TABLE of a dimension table runs before the join, unless it has ERROR ON ERROR', async () => {
   const query = (response: string): string => `select tag, count(*) from visit v join buyer b on b.id = v.buyer,
     json_table(profile, '$.tags[*]' columns (tag int path '$' ${response} on error)) t where v.id < 1500 group by tag`;
   assert.match(await planOn('tiflash', query('null')), /table function.*loops=60\b/);

@@ -43,7 +43,7 @@ function loseSwapResponse(storage: Storage, arrival: Arrival): void {
 
 for (const arrival of ['before the error', 'during the cleanup'] as const) {
   for (const change of ['MODIFY s VARCHAR(5), ALGORITHM = COPY', 'COALESCE PARTITION 1']) {
-    test(`ALTER TABLE ${change} keeps the rows if its commit has an unknown outcome and arrives ${arrival}`, async (context) => {
+    test(`ALTER TABLE ${change} keeps the rows if a commit reported as undetermined takes effect ${arrival}`, async (context) => {
       const storage = await openTestStorage();
       const sql = await SqlHarness.open(storage);
       context.after(() => sql.close());

@@ -49,7 +49,7 @@ async function callsLongerThan(sql: SqlHarness, limit: number, columns: string[]
   return long;
 }
 
-test('no function returns a long result for NULL or empty values of the largest BLOB, TEXT and JSON types', async (t) => {
+test('function results stay short for NULL or empty BLOB, TEXT and JSON values, despite the huge declared length', async (t) => {
   const sql = await open(t);
   await sql.query(`INSERT INTO lengths.t VALUES (1, NULL, NULL, NULL), (2, '', '', '""')`);
   await assert.rejects(sql.query('EXPLAIN SELECT BIT_AND(b) FROM lengths.t'), { errno: 3514 });

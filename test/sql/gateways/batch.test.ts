@@ -29,7 +29,7 @@ test('a BATCH statement shows its current batch in the process list, and reports
   await close();
 });
 
-test('a batched copy of a table into itself reads no new row, although another gateway has higher ids', async () => {
+test('BATCH INSERT … SELECT into the same table copies each row once, even if new ids fall between existing ones', async () => {
   const { a, b, close } = await openTwoGateways();
   const session = a.session();
   for (const sql of SET_UP) await session.query(sql);

@@ -32,7 +32,7 @@ function versionOf({ layer }: Gateway): number {
   return layer.catalog.features.version;
 }
 
-test('a new cluster has the newest version, and gateways up to 0.8.0 cannot register', async () => {
+test('a new cluster has the newest feature version, and gateways up to release 0.8.0 cannot register', async () => {
   const gateways = await openTwoGateways();
   assert.deepEqual([versionOf(gateways.a), versionOf(gateways.b)], [NEWEST, NEWEST]);
   const value = await counter(gateways);

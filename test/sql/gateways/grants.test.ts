@@ -71,7 +71,7 @@ test('the next login on another gateway sees a revoked privilege, a new password
   await close();
 });
 
-test('a gateway that is cut off does not admit a user whose DROP USER has returned', async () => {
+test('a dropped user cannot log in through a gateway that has lost contact with storage', async () => {
   const { b, root, close } = await withAccount();
   b.storage.hold();
   await root.query('DROP USER app');

@@ -132,7 +132,7 @@ test('a gateway whose lease expired without a schema change renews it, and its t
     assert.deepEqual(await a.session().query('SELECT id FROM d.t'), [['1']]);
   }));
 
-test('a transaction fails with 8027 if another gateway has locked its table while its schema lease was expired', () =>
+test('COMMIT fails with 8027 if the schema lease expired and another gateway then locked the written table', () =>
   withTable(async (gateways) => {
     const left = gateways.a.session();
     const right = await evictedWithTransaction(gateways);
