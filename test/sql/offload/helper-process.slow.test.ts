@@ -90,7 +90,7 @@ describe('a query worker process', () => {
     assert.deepEqual(await rowsOf(client, 'select 1 as n'), [{ n: 1 }]);
   });
 
-  it('a query worker takes over a query whose REGEXP backtracks for long, unless it exceeds regexp_time_limit', async () => {
+  it('a query with a slow REGEXP moves to a worker process, but fails if the match exceeds regexp_time_limit', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const connection = await plain.connect();
     const matching = (length: number): string =>
@@ -125,7 +125,7 @@ describe('a query worker process', () => {
     }
   });
 
-  it('a query that meets a large geometry moves to a worker process, even after rows were sent', async () => {
+  it('a query moves to a worker process when it must compute on a large geometry, even after sending rows', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const [first, other] = [await plain.connect({ multipleStatements: true }), await plain.connect()];
     const line = (points: number, y: number): string =>
@@ -195,7 +195,7 @@ describe('a query worker process', () => {
     await choosy.close();
   });
 
-  it('if a worker lacks memory to start, queries fail with 1041 until the server runs them itself', async () => {
+  it('if workers lack the memory to start, three queries fail with 1041 and the next runs in the server', async () => {
     const small = await startSqlServer(undefined, { helpers: { ...helperSettings, heapMegabytes: 12 } });
     const poor = await small.connect();
     await assert.rejects(poor.query('select 1 + 1'), { errno: 1041 });

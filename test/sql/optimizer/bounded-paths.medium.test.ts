@@ -64,7 +64,7 @@ test('a condition that lists complete key values reads exactly those keys', asyn
   }
 });
 
-test('a statement that locks rows of a small table uses an index condition', async () => {
+test('a statement that locks rows uses an index instead of a full scan, even on a small table', async () => {
   await checker.examines(2, 'SELECT * FROM tiny WHERE k = 0 FOR UPDATE');
   await checker.examines(3, 'UPDATE tiny SET v = v + 1 WHERE k > 0');
   await checker.examines(3, 'DELETE FROM tiny WHERE k >= 1 ORDER BY id LIMIT 1');

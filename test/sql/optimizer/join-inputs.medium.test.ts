@@ -92,7 +92,7 @@ test('NOT IN over several nullable columns looks up only the rows that affect it
   );
 });
 
-test('a join under LIMIT reads only the first matches of a row', () =>
+test('a join stops reading the matches of an outer row once the LIMIT is reached', () =>
   allExamine(40, ['SELECT s.id FROM sale s JOIN sale t ON t.shop = s.shop WHERE s.id <= 3 ORDER BY s.id LIMIT 3']));
 
 test('the expression of an indexed generated column is recognized in ORDER BY and through views', async () => {

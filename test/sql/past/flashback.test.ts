@@ -46,7 +46,7 @@ test('FLASHBACK recovers partitions, hidden row ids and spatial indexes', async 
   await check('SELECT COUNT(*) FROM g FORCE INDEX (at) WHERE MBRIntersects(at, POINT(1, 1))', '1');
 });
 
-test('FLASHBACK undoes TRUNCATE in place if the table is still empty, and otherwise needs a new name', async (t) => {
+test('FLASHBACK undoes TRUNCATE under the same table name if the table is empty, or else under a new name', async (t) => {
   const { run, check, fails, pass, warnings } = await open(t);
   await check(
     "TRUNCATE t; FLASHBACK TABLE t; INSERT INTO t (v) VALUES ('fig'); SELECT MAX(id), COUNT(*) FROM t",

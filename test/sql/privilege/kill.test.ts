@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startSqlServer } from '../session/sql-server.ts';
 
-test("KILL needs CONNECTION_ADMIN for another account's connection, and that is not enough for root's", async () => {
+test('CONNECTION_ADMIN lets an account KILL the queries of other accounts, except those of root', async () => {
   const server = await startSqlServer();
   const root = await server.connect();
   await root.query('CREATE USER app@localhost, boss@localhost');

@@ -103,7 +103,7 @@ test('TIDB_HOT_REGIONS names only the tables that the account may see', async (t
   assert.deepEqual(await rowsOf(await other.connect({ user: 'reader' }), names), [{ TABLE_NAME: 'seen' }]);
 });
 
-test('a definer needs no grant to run or drop its routine if an earlier Shoal version created it', async () => {
+test('a routine stored by an earlier Shoal version can be run and dropped by its definer without a grant', async () => {
   const { name, connection } = await account();
   await root.query(`CREATE DEFINER = ${name} PROCEDURE d.earlier() DO 1`);
   await assert.rejects(connection.query('CALL d.earlier()'), { errno: 1370 });
@@ -116,7 +116,7 @@ test('a definer needs no grant to run or drop its routine if an earlier Shoal ve
   await connection.query('DROP PROCEDURE d.earlier');
 });
 
-test('a function cannot commit its statement by calling a procedure that changes accounts', async () => {
+test('a stored function fails with 1422 if a procedure that it calls would commit through CREATE USER', async () => {
   await root.query('CREATE PROCEDURE d.grants() CREATE USER never');
   await root.query('CREATE FUNCTION d.f() RETURNS INT BEGIN CALL d.grants(); RETURN 1; END');
   await assert.rejects(root.query('SELECT d.f()'), { errno: 1422 });

@@ -126,7 +126,7 @@ test('a duplicate row stops the channel right before its transaction, which can 
   assert.equal((await pair.status())['Last_SQL_Errno'], 0);
 });
 
-test('a transaction with a missing row is skipped by an empty transaction, or by the skip counter', async () => {
+test('a transaction that fails on the replica can be skipped with gtid_next or sql_replica_skip_counter', async () => {
   await insert(1, 2);
   await pair.catchUp();
   await pair.onReplica('DELETE FROM t');
@@ -145,7 +145,7 @@ test('a transaction with a missing row is skipped by an empty transaction, or by
   );
 });
 
-test('DDL that fails stops the channel with the statement, and runs once after the cause is removed', async () => {
+test('failed DDL stops replication, appears in Last_SQL_Error, and is applied after the cause is removed', async () => {
   await pair.onReplica('CREATE TABLE u (a INT)');
   await pair.onSource('CREATE TABLE u (b INT)');
   assert.match(String((await pair.until('Last_SQL_Errno', 1050))['Last_SQL_Error']), /Query: 'CREATE TABLE u/);

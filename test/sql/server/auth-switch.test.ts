@@ -12,7 +12,7 @@ function sha1(...parts: readonly (Buffer | string)[]): Buffer {
     .digest();
 }
 
-test('a client that names mysql_native_password without a response is asked for one, as a MariaDB replica expects', async () => {
+test('the server asks again for the mysql_native_password response if the handshake has an empty one', async () => {
   const [hash, nonce] = [sha1('secret'), Buffer.alloc(20, 'n')];
   const authentication = `*${sha1(hash).toString('hex').toUpperCase()}`;
   const account = credentialsOf({ ...newAccount('replica', '%'), plugin: 'mysql_native_password', authentication });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PacketBuffer } from '../../../sql/protocol/mysql/wire/packet-buffer.ts';
 
-test('a string and its raw bytes get the same length-encoded form at each boundary of the length prefix', () => {
+test('length-encoding a string gives the same bytes as length-encoding its UTF-8 buffer, at boundary lengths', () => {
   for (const character of ['a', 'é', '漢', '😀']) {
     for (const count of [0, 23, 24, 62, 63, 83, 84, 125, 126, 250, 251, 16384, 21845, 21846, 32768, 65535, 65536]) {
       const text = character.repeat(count);

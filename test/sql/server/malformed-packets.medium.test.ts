@@ -142,7 +142,7 @@ test('an error that refuses a connection before the handshake has no SQLSTATE', 
   await full.server.close();
 });
 
-test('a packet above max_allowed_packet is answered with 1153 and not kept', async () => {
+test('a packet above max_allowed_packet gets error 1153', async () => {
   const client = new RawClient(echo.port);
   await client.receive();
   client.send(packet(1, handshakeResponse('root')));

@@ -68,7 +68,7 @@ test('grants are added, merged, revoked and written like MySQL writes them', () 
   assert.equal(removeGrant(grants, { schema: 'other', object: '*' }, [privilege('SELECT')]), undefined);
 });
 
-test('only root exists at first, and account changes are visible to other users of the same storage', async () => {
+test('only root exists at first, and a second AccountStore on the same storage sees account changes', async () => {
   const { storage } = await openCluster();
   const store = await AccountStore.open(storage);
   assert.deepEqual(

@@ -40,7 +40,7 @@ test("EXPLAIN FOR CONNECTION shows the plan of a running query, in that connecti
   assert.deepEqual((await own.query<RowDataPacket[]>('SELECT DATABASE() AS d'))[0], [{ d: null }]);
 });
 
-test('EXPLAIN FOR CONNECTION fails with 1094 for an unknown connection, and with 3012 for its own', async () => {
+test('EXPLAIN FOR CONNECTION fails with 1094 for an unknown connection, and with 3012 for the current one', async () => {
   await assert.rejects(own.query('EXPLAIN FOR CONNECTION 999999'), { errno: 1094 });
   await assert.rejects(own.query(`EXPLAIN FOR CONNECTION ${own.threadId}`), { errno: 3012 });
 });

@@ -127,7 +127,7 @@ test('nested statements read the snapshot of the outer query', async () => {
   await server.close();
 });
 
-test('a statement nested in another runs only once even if it sleeps, and cannot commit', async () => {
+test('a nested statement is not executed again after it pauses in SLEEP(), and may not commit', async () => {
   const harness = await opened(await SqlHarness.open());
   withBody(harness, async (run) => {
     await run('SET @n = IFNULL(@n, 0) + 1');

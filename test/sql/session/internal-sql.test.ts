@@ -55,7 +55,7 @@ test('SHOW CREATE VIEW prints a definer whose user name contains @', async (cont
   assert.match(String((await sql.query('SHOW CREATE VIEW d.v')).rows[0]?.[1]), /DEFINER=`ann@example.com`@`%` /);
 });
 
-test('sql_select_limit = 0 does not turn the values of SET into NULL', async (context) => {
+test('SET assigns the values of expressions and parameters even if sql_select_limit is 0', async (context) => {
   const sql = await SqlHarness.open();
   context.after(() => sql.close());
   await sql.query('SET sql_select_limit = 0');

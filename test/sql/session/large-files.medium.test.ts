@@ -150,7 +150,7 @@ test('a bulk load checks column privileges and READ ONLY like a small load', asy
   assert.deepEqual(await row('SELECT COUNT(*) FROM r'), [0]);
 });
 
-test('LOAD DATA skips a duplicate primary key that is the first row of a 128-row batch', async () => {
+test('LOAD DATA detects and skips a duplicate primary key at the boundary between two insert batches', async () => {
   await connection.query('CREATE TABLE batch_start (id INT PRIMARY KEY, n INT, t VARCHAR(450))');
   const info = await load(
     'INTO TABLE batch_start',

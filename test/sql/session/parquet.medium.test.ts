@@ -92,7 +92,7 @@ test('exporting an empty result writes a Parquet file with no rows', async () =>
   assert.deepEqual(await rowsOf('SELECT COUNT(*) FROM none'), [[0]]);
 });
 
-test('a Parquet file from pandas is imported by column name, skipping a DataFrame index with no column', async () => {
+test('a pandas Parquet file is imported by column name, ignoring a DataFrame index that the table lacks', async () => {
   await connection.query(`CREATE TABLE pandas (kind CHAR(1), at DATETIME(6), id INT, seen TIMESTAMP NULL, name VARCHAR(9), price DECIMAL(5,2),
     isnew BOOL)`);
   await connection.query(`IMPORT INTO pandas FROM '${pathOf('pandas.parquet')}' FORMAT 'parquet'`);

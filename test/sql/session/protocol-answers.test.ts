@@ -76,7 +76,7 @@ test('after a connection reset, the session uses the default character sets of t
   );
 });
 
-test('a character set with multi-byte ASCII characters is refused as the client character set', async () => {
+test('a login with ucs2 as the client character set is refused with error 1231', async () => {
   const lines: string[] = [];
   const signIn = { port: server.port, database: 'db', capabilities: BASIC_CAPABILITIES, collationId: UCS2 };
   const to = await Conversation.open(signIn, (line) => lines.push(line));

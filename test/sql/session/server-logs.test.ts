@@ -71,7 +71,7 @@ test('slow queries are logged to a file in MySQL format, and to the slow log tab
   assert.deepEqual(await rowsOf(root, logged), []);
 });
 
-test('statements without an index are logged, unless they read few rows', async () => {
+test('log_queries_not_using_indexes logs full scans, except those below min_examined_row_limit', async () => {
   await root.query('SET GLOBAL slow_query_log = ON, log_queries_not_using_indexes = ON');
   await root.query('SELECT v FROM t WHERE v = 1; SELECT v FROM t WHERE id = 1');
   await root.query('SET min_examined_row_limit = 5; SELECT v FROM t WHERE v = 2');
