@@ -32,7 +32,7 @@ test('the offset of a named time zone changes exactly at daylight saving transit
   assert.equal(zone('Asia/Tokyo').offsetSecondsAt(utc('2026-07-01T00:00:00')), 32_400);
 });
 
-test('a local time in a daylight saving gap maps to its end, and an ambiguous one to the earlier instant', () => {
+test('a local time skipped by daylight saving maps to the end of the gap, and a repeated one to the earlier instant', () => {
   const berlin = zone('Europe/Berlin');
   assert.equal(berlin.toUtcMicros(utc('2026-07-01T12:00:00')), utc('2026-07-01T10:00:00'));
   assert.equal(berlin.toUtcMicros(utc('2026-01-01T12:00:00')), utc('2026-01-01T11:00:00'));

@@ -162,7 +162,7 @@ test('a statement can be rolled back on its own even if it is the first of its t
   assert.equal(await committed(storage, A), undefined);
 });
 
-test('savepoints nest, are replaced by name, and 1305 names a missing one', async () => {
+test('savepoints nest, their names are case-insensitive, and an unknown savepoint raises error 1305', async () => {
   const { storage, control } = await open();
   await control.start({ snapshot: false });
   control.savepoint('start');

@@ -16,7 +16,7 @@ import { unpackDirectory } from '../../support/packed-directory.ts';
 
 const packed = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'table', 'rounded-quotients');
 
-test('rows whose indexed division an old version rounded are updated and deleted without stale entries', async (t) => {
+test('UPDATE and DELETE remove index entries on a/b that an older Shoal version computed with different rounding', async (t) => {
   const dataDir = await unpackDirectory(packed);
   const shoal = await Shoal.create({ dataDir });
   const connection = await createConnection({ uri: (await shoal.listen()).url, rowsAsArray: true });

@@ -42,7 +42,7 @@ async function lastChanges(): Promise<string[]> {
     });
 }
 
-test('row changes get sequence numbers per statement, and a key update uses one for the old and new key', async () => {
+test('row changes are numbered within each statement; the delete and insert of a primary key update share a number', async () => {
   await run('CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v INT)');
   await run('INSERT INTO t VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3)');
   assert.deepEqual(await lastChanges(), ['1.1 +1', '1.2 +2', '1.3 +3']);

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { realOutsideFiles } from '../../../base/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
-test('vectors are lists in Parquet files and text in others, and are loaded back unchanged', async (t) => {
+test('vectors are exported as lists to Parquet and as strings to text files, and are imported again unchanged', async (t) => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'shoal-vectors-'));
   const sql = await SqlHarness.open(
     undefined,

@@ -60,7 +60,7 @@ function deafFrom(pd: PdClient): PdClient {
   return pd;
 }
 
-test('GC advances only after all SQL servers refuse older reads, even one cut off from the placement driver', async () => {
+test('GC waits until every SQL server refuses reads of the old versions, including a server that cannot reach PD', async () => {
   const stores = await Stores.open({ seed: 43, stores: 3 });
   const { world } = stores;
   const [collecting, hearing, deaf] = [stores.client(), stores.client(), stores.client(deafFrom(stores.pd))];

@@ -239,7 +239,7 @@ test('once a commit timestamp is reserved, later reads and the change feed wait 
 });
 
 for (const loss of ['expiry', 'reload', 'split'])
-  test(`if a reserved commit timestamp is lost (${loss}), the commit gets one later than all reads since`, async () => {
+  test(`a commit that loses its reserved timestamp (${loss}) is ordered after the reads made in the meantime`, async () => {
     const { stores, other, settle, regionAt, commitAround } = await openApart();
     let readTs = 0n as Ts;
     const { commitTs } = await commitAround(async () => {

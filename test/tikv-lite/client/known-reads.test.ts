@@ -56,7 +56,7 @@ test('a snapshot older than a cached write falls back to an ordinary read and ge
   );
 });
 
-test('a transaction with buffered writes skips the cached scan, and a batch get sees those writes', async () => {
+test('after a transaction writes, its scans bypass the synchronous cache path, and its batch gets see the write', async () => {
   const cluster = await warmCluster();
   const transaction = await cluster.begin();
   assert.deepEqual(scanned(transaction), ['a=1', 'b=1', 'e=1']);

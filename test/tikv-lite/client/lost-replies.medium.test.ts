@@ -95,7 +95,7 @@ test('one-phase commit: fails if no prewrite arrives, and a late prewrite is rej
   assert.equal(await stores.read(client.storage, 'a'), '0');
 });
 
-test('two-phase commit: with all commit replies lost, it succeeds if the rollback replies, else is undetermined', async () => {
+test('if all two-phase commit replies are lost, the outcome is unknown unless a rollback attempt finds it committed', async () => {
   const { stores, client } = await open(35);
   const many = Array.from({ length: 300 }, (_, i) => `${i % 2 === 0 ? 'a' : 'n'}${i}`);
   loseReplies(client, ['commit'], Number.POSITIVE_INFINITY);

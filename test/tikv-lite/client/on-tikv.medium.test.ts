@@ -40,7 +40,7 @@ async function open() {
   return { stores, storage, wire, settle, region, prewrite, commit, locks };
 }
 
-test('a read resolves the locks of a committed transaction even if an older one has locked later keys', async () => {
+test('a read cleans up all locks of a committed transaction, and leaves those of an older, running transaction', async () => {
   const { stores, storage, prewrite, commit, locks } = await open();
   await prewrite(keysOf('b', 20));
   const keys = keysOf('a', 20);
@@ -180,7 +180,7 @@ test('a lock wait on TiKV is renewed only once a second', async () => {
 });
 
 for (const method of ['pessimisticLockAll', 'scanLocks'])
-  test(`a locking read waits for an uncommitted write although ${method} meets a region without a leader`, async () => {
+  test(`a locking read still waits for an uncommitted write when its ${method} request first gets not-leader errors`, async () => {
     const { stores, settle } = await open();
     const { storage, wire } = stores.client(stores.pd, { isTikv: true });
     const begin = async () =>

@@ -44,7 +44,7 @@ test('a waiter gets the lock when the holder commits, and sees the committed val
   assert.deepEqual([cluster.storage.state.locks, cluster.storage.state.waiting], [0, 0]);
 });
 
-test('locking a key without reading it fails if it changed after the statement timestamp, but not with a newer one', async () => {
+test('locking a key that changed after the statement began conflicts, and a retry at a newer timestamp succeeds', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const txn = await cluster.begin();
@@ -182,7 +182,7 @@ test('an insert of an existing key fails at commit when it was not locked', asyn
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a commit without writes skips Raft; one with writes also causes conflicts on keys that it only locked', async () => {
+test('a read-only commit skips Raft; after a writing commit, older transactions conflict on keys it merely locked', async () => {
   const cluster = await openCluster();
   const before = cluster.regions[0]!.proposals;
   const reader = await cluster.begin();

@@ -113,7 +113,7 @@ test('locking a parent row after its deletion does not bypass the foreign key ch
   );
 });
 
-test('foreign key checks lock parent rows if version 0.9.0 may be running, or after 4,096 parents', async () => {
+test('foreign key checks are deferred to commit for at most 4,096 parent rows, and not in a cluster with Shoal 0.9.0', async () => {
   const { settle, begin } = await open();
   assert.equal((await settle(() => begin(20))).references?.acceptsParents, false);
   const { references, startTs } = await settle(begin);

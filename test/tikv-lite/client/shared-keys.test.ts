@@ -6,7 +6,7 @@ import { keyOf } from '../../../base/index.ts';
 import { bytes } from './cluster.ts';
 import { Stores } from './stores.ts';
 
-test('a write that began before an index backfill but prewrites after it overrides the backfilled entry', async () => {
+test('a transaction that starts before an index backfill and commits after it overrides the backfilled index entry', async () => {
   const stores = await Stores.open({ seed: 1, stores: 3 });
   await stores.split('m');
   const { world } = stores;

@@ -7,7 +7,7 @@ import { singleReplicaRegion } from '../../../tikv-lite/raftstore/open-store.ts'
 
 const REGION = 2 as RegionId;
 
-test('after a Raft snapshot, the buffer of recent changes counts as complete only from a new timestamp onwards', () => {
+test('the buffer of recent changes serves only subscribers that start after the last Raft snapshot was installed', () => {
   const recent = new RecentWrites();
   recent.restore({ wholeAbove: NO_TS, entries: [] });
   recent.asking();

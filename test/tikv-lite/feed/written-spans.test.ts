@@ -82,7 +82,7 @@ test('a subscriber that resumes from before a Raft snapshot rescans the whole re
   }
 });
 
-test('change feed state saved in the old format causes a full rescan, and stays a prefix of its new encoding', () => {
+test('change feed state in the old format causes a full rescan, and saving it again keeps the old bytes as a prefix', () => {
   const without = Buffer.from('0101016308000000000000003200', 'hex');
   const all = decodePersistedWrites(without);
   assert.deepEqual(scanned(restored(all[0]), 49), [EVERYTHING]);

@@ -68,7 +68,7 @@ test('SSTables and WAL files are kept open during heavy writes, and closed once 
   assert.equal(directory.open.size, 0);
 });
 
-test('only the newest 128 files are kept open, and sleep() closes them', async () => {
+test('at most the newest 128 SSTables are held open to defer their deletion, and all are closed on going idle', async () => {
   const directory = new Directory();
   for (let number = 999_900; number < 1_000_100; number++) await directory.grow(`${number}.ldb`, 1);
   directory.care.wake();

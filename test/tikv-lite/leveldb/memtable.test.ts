@@ -9,7 +9,7 @@ function keyOf(number: number): Key {
   return `d${digits.map((digit) => ['\0', '\x7fshared', '\x80', '\xff'][Number(digit)]).join('')}` as Key;
 }
 
-test('a memtable finds the newest entry of each key and keeps the keys in order, however seldom it is read', () => {
+test('a memtable finds the newest entry of each key and stays sorted, with 1 to 3,000 writes between reads', () => {
   for (const writesPerRead of [1, 100, 3000]) {
     const memtable = new Memtable();
     const newest = new Map<Key, number>();
