@@ -35,7 +35,7 @@ class Pipelined {
   }
 }
 
-test('a transaction that flushed writes before commit reads back the newest, and an empty value for a delete', () => {
+test('a transaction reads back the newest value that it flushed before commit, or an empty value for a deleted key', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', 'primary'], ['put', 'a', '1'], ['put', 'b', '1'], ['insert', 'c', LONG]);
   txn.flush(2, ['delete', 'a'], ['put', 'b', LONG], ['put', 'c', 'short']);

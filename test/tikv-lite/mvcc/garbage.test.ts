@@ -4,7 +4,7 @@ import { keyOf, MAX_TS } from '../../../base/index.ts';
 import { statusRange } from '../../../tikv-lite/mvcc/keys.ts';
 import { KeySpace } from './key-space.ts';
 
-test('GC removes 1,100 commit records of a key in two passes, and the entry of the key itself only in the last', () => {
+test('GC needs two passes for 1,100 commit records of one key, and removes the key only in the second pass', () => {
   const space = new KeySpace();
   for (let at = 0; at < 1100; at++) {
     const startTs = 10 + 2 * at;

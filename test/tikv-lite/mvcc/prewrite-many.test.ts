@@ -43,24 +43,24 @@ test('an optimistic prewrite of more than 12 keys into an empty range does no po
   assert.deepEqual(lookups(new KeySpace(), inserts(13)), { gets: 0, kind: 'one-pc' });
 });
 
-test('an optimistic prewrite of 12 keys looks up each key', () => {
+test('an optimistic prewrite of 12 keys, too few for a single range check, looks up each key', () => {
   assert.deepEqual(lookups(new KeySpace(), inserts(12)), { gets: 12, kind: 'one-pc' });
 });
 
-test('a prewrite of 13 inserts fails with already-exist if one key is committed', () => {
+test('a prewrite of many inserts fails with already-exist if one key has a committed value', () => {
   const space = new KeySpace();
   space.prewrite('k07', 1);
   space.commit('k07', 1, 2);
   assert.equal(lookups(space, inserts(13)).kind, 'already-exist');
 });
 
-test('a prewrite of 13 inserts fails with write-conflict if one key has its rollback record', () => {
+test('a prewrite of many inserts fails with write-conflict if the transaction was already rolled back on one key', () => {
   const space = new KeySpace();
   space.rollback('k12', 10);
   assert.equal(lookups(space, inserts(13)).kind, 'write-conflict');
 });
 
-test('a prewrite of 13 inserts fails with key-is-locked if one key is locked', () => {
+test('a prewrite of many inserts fails with key-is-locked if another transaction has locked one key', () => {
   const space = new KeySpace();
   space.prewrite('k05', 1);
   assert.equal(lookups(space, inserts(13)).kind, 'key-is-locked');

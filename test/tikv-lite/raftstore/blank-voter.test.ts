@@ -8,7 +8,7 @@ import { Cluster, FIRST_REGION } from './cluster.ts';
 const TERM = 50;
 const ATTEMPTS = 20;
 
-test('an uninitialized replica remembers its vote across restarts on a store with a tombstone of its region', async () => {
+test('a new, empty replica keeps its Raft vote across restarts, even on a store that once removed the same region', async () => {
   const cluster = await Cluster.start({ seed: 91, stores: 3 });
   const { region } = await cluster.untilLed(FIRST_REGION);
   const removed = defined(region.peers[2], 'the replica on store 3');

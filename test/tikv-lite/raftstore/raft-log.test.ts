@@ -163,7 +163,7 @@ test('fully truncated segments are recycled, and their hard states are preserved
   await directory.remove();
 });
 
-test('the Raft log reopens after a segment file is deleted, even if its truncation is recorded after later entries', async () => {
+test('the Raft log reopens without its deleted oldest segment, even if the truncation record follows newer entries', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([

@@ -264,7 +264,7 @@ test('random Raft messages round-trip through protobuf', () => {
   );
 });
 
-test('Raft heartbeats overtake a large entry in transit, later entries do not, and its duplicate is not sent', async (context) => {
+test('a large Raft entry is sent only once, and heartbeats overtake it while later entries stay behind it', async (context) => {
   const { inbox, transport } = await openPair(context);
   const append = (index: number, bytes: number): RegionMessage => {
     const entries = [{ type: 'EntryNormal' as const, term: 3, index, data: Buffer.alloc(bytes) }];

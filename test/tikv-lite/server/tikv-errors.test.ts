@@ -50,7 +50,7 @@ test('a read that TiKV aborts fails with the abort message and is not retried', 
   assert.throws(() => replyOf('scanLocks', locks, [{ start: MIN_KEY }, 1, at.ts], REGION), failure);
 });
 
-test('a ServerIsBusy error is decoded with its reason and a backoff time, which an unknown error lacks', () => {
+test('a decoded ServerIsBusy error has a reason and a backoff time, and an unknown error has no backoff time', () => {
   const busy = regionErrorFromProto(errorpb.Error.create({ serverIsBusy: { reason: 'scheduler is busy' } }), REGION);
   assert.deepEqual([busy.message, busy.details.backOffMs], ['scheduler is busy', 0]);
   const closing = regionErrorFromProto(errorpb.Error.create({ message: 'TiKV is Closing' }), REGION);

@@ -89,7 +89,7 @@ test('a batch get returns all keys although TiKV first rejects the whole request
   );
 });
 
-test('a commit with an unknown outcome is found to have succeeded from the error message of its rollback', async (context) => {
+test('a commit that TiKV applied but reported as undetermined is returned to the caller as a success', async (context) => {
   const cluster = await openNetworkedCluster(context, 1, { isTikvOnly: true });
   const storage = watched(cluster, (method) => {
     if (method === 'prewrite') throw new RegionError('store-failed', 1 as RegionId, 'the result is undetermined');

@@ -31,7 +31,7 @@ test('a transaction counts as abandoned some seconds after its connection ends, 
   assert.equal(owners.isAbandoned(FIRST), false);
 });
 
-test('an abrupt disconnect abandons transactions within 3 s, unless the client is of an earlier version', async () => {
+test('an abrupt disconnect abandons transactions within 3 s, unless the client is too old to announce shutdowns', async () => {
   const { world, owners, connect } = start();
   const [dead, older] = [connect(), owners.connected()];
   older.promises(false);

@@ -7,7 +7,7 @@ import { ActivityMeter } from '../../../tikv-lite/txn/activity-meter.ts';
 import { StoreKvService } from '../../../tikv-lite/txn/store-kv-service.ts';
 import { Stores, WireStores } from '../client/stores.ts';
 
-test('a node counts its requests to local and remote regions, and commits whose primary lock is in another region', async () => {
+test('a node counts its local requests, its remote requests and the commits that span regions', async () => {
   const own = 1 as StoreId;
   const stores = await Stores.open({ seed: 1, stores: 3 });
   await stores.split('m');

@@ -64,7 +64,7 @@ test('a wrong peer id fails with mismatch-peer-id before the epoch is checked', 
   assert.equal((await refusal(stores, leader.peer.storeId, { ...context, peer })).kind, 'mismatch-peer-id');
 });
 
-test('a follower returns not-leader with the leader before it checks term and epoch', async () => {
+test('a follower returns not-leader and names the leader, even if the request has a stale term and epoch', async () => {
   const { context, leader } = await contextOf(stores, 'a', { epoch: { confVer: 1, version: 1 }, term: 1 });
   const follower = leader.region.peers.find(({ storeId }) => storeId !== leader.peer.storeId)!;
   const error = await refusal(stores, follower.storeId, { ...context, peer: follower });

@@ -19,7 +19,7 @@ const lock: Lock = {
 };
 
 /** The region was split between the locks. The transaction finishes in the other regions without notifying this one. */
-test('a region forgets a transaction once the region has shrunk to a key range in which that one holds no locks', async () => {
+test('a region stops tracking a transaction after shrinking to a key range with no locks of that transaction', async () => {
   const engine = new CrashableEngine().open();
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) {

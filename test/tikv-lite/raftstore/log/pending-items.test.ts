@@ -4,7 +4,7 @@ import type { RegionId } from '../../../../base/index.ts';
 import type { HardState } from '../../../../raft/index.ts';
 import { PendingItems } from '../../../../tikv-lite/raftstore/pending-items.ts';
 
-test('a group commit gets only the latest Raft term, vote and commit index of a replica, apart from log truncations', () => {
+test('repeated changes to the Raft term, vote and commit index of a replica are written once per group commit', () => {
   const pending = new PendingItems();
   const regionId = 7 as RegionId;
   let hardState: HardState | undefined = { term: 5, vote: 0, commit: 5 };

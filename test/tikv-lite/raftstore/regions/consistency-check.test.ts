@@ -141,7 +141,7 @@ test('the periodic consistency check detects a replica whose data differs', asyn
   checks.close();
 });
 
-test('no consistency check is proposed while a store may not support its commands', async () => {
+test('a consistency check is refused until the cluster upgrade is finished', async () => {
   const cluster = await Cluster.start({ seed: 9, stores: 3, features: featuresAt(BASELINE_FEATURE_VERSION) });
   await assert.rejects(check(cluster), /once the upgrade is finished/);
 });

@@ -96,7 +96,7 @@ test('a Raft snapshot of a merged region replaces a leftover replica of the regi
   assert.deepEqual(regionsOn(cluster, away), [middle, right]);
 });
 
-test('a leftover replica of an absorbed region is deleted if the merged region left the store; a new one can join', async () => {
+test('a store that missed a merge and its removal from the merged region deletes both replicas, and can rejoin', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 62, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);
@@ -169,7 +169,7 @@ test('a replica that missed its removal is destroyed to admit a region that was 
   assert.ok(!regionsOn(cluster, away).includes(middle));
 });
 
-test('a replica is not destroyed as stale until its region confirms that, and an overlapping snapshot is refused', async () => {
+test('a store keeps a stale replica and refuses overlapping snapshots until other members confirm it is stale', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 64, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);

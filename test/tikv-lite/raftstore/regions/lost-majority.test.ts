@@ -91,7 +91,7 @@ test('unsafe recovery promotes a learner that is the only surviving replica', as
   assert.equal(valueAt(cluster, FIRST_REGION, 'd1'), 'kept');
 });
 
-test('unsafe recovery leaves a joint configuration that has lost its quorum', async () => {
+test('unsafe recovery restores a region that lost its quorum during a joint-consensus membership change', async () => {
   const cluster = await Cluster.start({ seed: 4, stores: 5, voters: [1, 2, 3] });
   await cluster.put(FIRST_REGION, 'd1', 'kept');
   const [four, five] = [cluster.newPeerOn(4), cluster.newPeerOn(5)];
