@@ -202,8 +202,9 @@ class EventApplier {
     // A partial image omits a stored column only if the source has left it unchanged.
     const isSupplied = (offset: number): boolean => after[offset] !== undefined || stored.includes(offset);
     finishCopiedRow(this.#changer.rules, values, isSupplied, session.evaluation, ++this.#rows);
-    await this.#changer.overwrite(session, row, values);
-    finder.changed(this.#changer.writer.codec.handleAfter(row.handle, values, session.zone), values);
+    const handle = await this.#changer.handleAfter(session, row, values);
+    await this.#changer.overwrite(session, row, { handle, values });
+    finder.changed(handle, values);
   }
 
   // ---- new rows -------------------------------------------------------------------------------------------------------

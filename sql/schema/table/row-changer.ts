@@ -18,7 +18,7 @@ import type { StatementOrder } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
-import { autoIncrementKey } from '../catalog/meta-keys.ts';
+import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
 import { counterOf } from '../catalog/sharded-ids.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { type ChildKey, ForeignKeys, rowIsReferenced } from './foreign-keys.ts';
@@ -27,6 +27,7 @@ import { checkNulls, RowTriggers } from './row-triggers.ts';
 import { isSameRow, isSameValue, type StoredRow } from './stored-row.ts';
 import { finishRow, previewGenerated, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
 import { type NewRow, TableWriter } from './table-writer.ts';
+import { lockAndRead } from './unique-key-locks.ts';
 import { type ViewCondition, withViewChecks } from './view-check.ts';
 import type { WriteSession } from './write-session.ts';
 
@@ -217,13 +218,38 @@ export class RowChanger {
   #update(session: WriteSession, row: StoredRow, values: Datum[], rowNumber: number): ValueOrPromise<boolean> {
     if (isSameRow(row.values, values)) return false;
     this.complete(session, values, rowNumber);
-    return this.overwrite(session, row, values);
+    const handle = this.handleAfter(session, row, values);
+    if (isPromise(handle)) return handle.then((moved) => this.overwrite(session, row, { handle: moved, values }));
+    return this.overwrite(session, row, { handle, values });
+  }
+
+  /** Returns the handle that a row has with its new values. Throws errors 1526 and 1748. */
+  handleAfter(session: WriteSession, row: StoredRow, values: readonly Datum[]): ValueOrPromise<Handle> {
+    const { codec } = this.writer;
+    const handle = codec.handleAfter(row.handle, values, session.zone);
+    this.checkPartition(session, values);
+    return codec.hasRowId && handle !== row.handle ? this.#freeHandle(session, { handle, values }) : handle;
+  }
+
+  /**
+   * A row keeps its hidden row id in another partition, unless EXCHANGE PARTITION has left a row with the same id there.
+   * Its new id is negative, so that BATCH, which goes through the ids in ascending order, does not reach it again.
+   */
+  async #freeHandle({ transaction, locks, zone }: WriteSession, { handle, values }: StoredRow): Promise<Handle> {
+    const { table, codec } = this.writer;
+    const key = codec.recordKey(handle);
+    const buffered = transaction.buffered(key);
+    const occupant = buffered === undefined ? await lockAndRead(locks, key) : buffered;
+    if (occupant === undefined || occupant === null) return handle;
+    const rowId = await this.#others.homeOf(table).ids.allocate(rowIdKey(table.databaseId, table.id));
+    return codec.handle(values, -rowId, zone);
   }
 
   /** Like `update`, for values that are complete and checked. It fires no triggers and returns true. */
-  overwrite(session: WriteSession, row: StoredRow, values: readonly Datum[]): ValueOrPromise<boolean> {
+  overwrite(session: WriteSession, row: StoredRow, after: StoredRow): ValueOrPromise<boolean> {
+    const { values } = after;
     this.#others.homeOf(this.table).statistics.updated(this.table.id, 1);
-    const replaced = this.#replace(session, firstStep(this.table, row, values));
+    const replaced = this.#replace(session, after, firstStep(this.table, row, values));
     if (this.rules.autoIncrement === undefined) return isPromise(replaced) ? replaced.then(() => true) : true;
     return chain(replaced, () => chain(this.#advanceAutoIncrement(row.values, values), () => true));
   }
@@ -253,13 +279,9 @@ export class RowChanger {
     return chain(released, () => this.writer.remove(session, rows));
   }
 
-  #replace(session: WriteSession, step: Step & { readonly after: readonly Datum[] }): ValueOrPromise<void> {
-    const { row, after: values } = step;
-    const handle = this.writer.codec.handleAfter(row.handle, values, session.zone);
-    this.checkPartition(session, values);
-    const after: StoredRow = { handle, values };
+  #replace(session: WriteSession, after: StoredRow, step: Step): ValueOrPromise<void> {
     if (!this.foreignKeys.isParentNeeded(session) && !this.foreignKeys.isReferenced(session)) {
-      const change = this.writer.claimChange(session, row, after);
+      const change = this.writer.claimChange(session, step.row, after);
       if (isPromise(change)) return change.then((claimed) => this.writer.replace(session, claimed));
       return this.writer.replace(session, change);
     }
@@ -417,7 +439,8 @@ export class RowChanger {
     for (const { offset, value } of generatedFrom(this.table, this.rules, key.own))
       after[offset] = value(after, session.evaluation, 1);
     statistics.updated(this.table.id, 1);
-    await this.#replace(session, { table: this.table, row, after, foreignKey, cause, depth, order });
+    const changed = { handle: await this.handleAfter(session, row, after), values: after };
+    await this.#replace(session, changed, { table: this.table, row, after, foreignKey, cause, depth, order });
   }
 }
 
