@@ -507,6 +507,7 @@ export class StatementParser extends ProgramParser {
     if (dryRun === undefined) this.clause(from, 'batch');
     if (!this.isAny('INSERT', 'REPLACE', 'UPDATE', 'DELETE')) throw this.unexpected();
     const statement = this.anyStatement() as BatchStatement['statement'];
-    return { kind: 'batch', column, size, dryRun, statement, start, end: this.end };
+    const commentMarkers = this.commentMarkersIn(statement);
+    return { kind: 'batch', column, size, dryRun, statement, commentMarkers, start, end: this.end };
   }
 }

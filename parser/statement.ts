@@ -61,6 +61,8 @@ export interface BatchStatement extends Span {
   readonly size: Expression;
   readonly dryRun: 'statements' | 'query' | undefined;
   readonly statement: Insert | Update | Delete;
+  /** The delimiters of versioned comments within `statement`, which need not be balanced, and the skipped comments. */
+  readonly commentMarkers: readonly Span[];
 }
 
 /** A statement of only comments, which clients send as a ping. */

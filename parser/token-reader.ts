@@ -5,7 +5,7 @@
  */
 
 import { type SqlError, sqlErrors } from '../engine/index.ts';
-import type { Identifier, TableName } from './ast.ts';
+import type { Identifier, Span, TableName } from './ast.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_NESTING, MAX_TREE_HEIGHT } from './limits.ts';
 import { unquoteIdentifier, unquoteString } from './literal-text.ts';
@@ -210,6 +210,14 @@ export class TokenReader {
   /** Returns the source between two offsets, without the markers of versioned comments. */
   protected text(start: number, end: number): string {
     return sourceText(this.tokens, start, end, (source) => decodeKeepingBytes(source, this.mode));
+  }
+
+  /** Returns the parts of a span that `text` leaves out. */
+  protected commentMarkersIn({ start, end }: Span): readonly Span[] {
+    const { removed } = this.tokens;
+    return removed.flatMap((at, i) =>
+      i % 2 === 0 && at >= start && at < end ? { start: at, end: removed[i + 1]! } : [],
+    );
   }
 
   /** Returns the tokens from `first` up to the cursor, in lower case and separated by single spaces. */

@@ -3,12 +3,12 @@
 import { defined } from '../../../../base/index.ts';
 import { type TypedValue, textFunction } from '../../../../engine/index.ts';
 import {
+  type BatchStatement,
   plainQuery,
   plainSelect,
   printExpression,
   type QueryExpression,
   quoteStringFor,
-  type Statement,
 } from '../../../../parser/index.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';
 import type { BatchRange } from './batch-ranges.ts';
@@ -34,17 +34,23 @@ export function rangeCondition({ reference }: BatchTarget, { low, high }: BatchR
 
 /** Returns a function that adds a condition to the statement. Placeholders and local variables become their values. */
 export function restrictedStatement(
-  statement: Statement,
+  { statement, commentMarkers }: BatchStatement,
   { selection: { where, end } }: BatchTarget,
   source: Buffer,
   parameters: readonly TypedValue[],
 ): (condition: Template) => Template {
-  const markers = placeholdersOf(statement);
+  const markers = [
+    ...placeholdersOf(statement).map((marker) => ({
+      ...marker,
+      replacement: defined(parameters[marker.index], 'a placeholder has a value'),
+    })),
+    ...commentMarkers.map((marker) => ({ ...marker, replacement: ' ' })),
+  ].sort((left, right) => left.start - right.start);
   const slice = (from: number, to: number): Template => {
     const pieces: (string | Buffer | TypedValue)[] = [];
     let at = from;
     for (const marker of markers.filter(({ start }) => start >= from && start < to)) {
-      pieces.push(source.subarray(at, marker.start), defined(parameters[marker.index], 'a placeholder has a value'));
+      pieces.push(source.subarray(at, marker.start), marker.replacement);
       at = marker.end;
     }
     return [...pieces, source.subarray(at, to)];

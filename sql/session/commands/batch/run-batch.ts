@@ -53,7 +53,7 @@ export async function runBatch(session: Session, batch: BatchStatement, answer: 
   if (batch.dryRun === 'query') return sendTexts('query statement', [printQuery(query)]);
 
   const ranges = new BatchRanges(session, target.column?.type ?? fieldTypes.bigint(), size);
-  const run = new BatchRun(session, target, ranges, restrictedStatement(batch.statement, target, source, parameters));
+  const run = new BatchRun(session, target, ranges, restrictedStatement(batch, target, source, parameters));
   const { currentText } = process;
   try {
     await run.divide({ statement: query, source, parameterCount: parameters.length, plan: undefined }, parameters);
