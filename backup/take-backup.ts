@@ -17,16 +17,15 @@ import {
   type Timers,
   type Ts,
 } from '../base/index.ts';
-import { isGlobalIndex } from '../engine/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BinaryLog,
   binlogStartKey,
   channelRange,
+  containsExtendedSchema,
   decodeBinlogStart,
   MAX_SKEW_MS,
   rangesOfObjects,
-  tablesOfObjects,
 } from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
@@ -135,11 +134,9 @@ async function contentsOf(storage: Storage, ts: Ts, scope: Scope): Promise<reado
   return ranges;
 }
 
-/** Returns the oldest format whose readers understand the tables. A vector index always has a vector column. */
+/** Returns the oldest format whose readers understand the tables. */
 async function formatOf(storage: Storage, ts: Ts, scope: Scope): Promise<number> {
-  for (const { columns, indexes } of await tablesOfObjects(storage.snapshot(ts), scope))
-    if (indexes.some(isGlobalIndex) || columns.some(({ type }) => type.vector !== undefined))
-      return EXTENDED_SCHEMA_FORMAT;
+  if (await containsExtendedSchema(storage.snapshot(ts), scope)) return EXTENDED_SCHEMA_FORMAT;
   return scope === undefined ? FORMAT : PARTIAL_FORMAT;
 }
 

@@ -46,10 +46,10 @@ export type {
 export { hasNoBackslashEscapes } from './protocol/mysql/session-port.ts';
 export {
   BackedUpSchema,
+  containsExtendedSchema,
   dataRanges,
   definitionRanges,
   rangesOfObjects,
-  tablesOfObjects,
 } from './schema/catalog/backed-up-schema.ts';
 export {
   type BinlogNote,

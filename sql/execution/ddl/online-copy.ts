@@ -11,6 +11,7 @@ import {
   type TableInfo,
   tableRange,
 } from '../../../engine/index.ts';
+import { hasExtendedSchema } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
@@ -85,7 +86,14 @@ function copyWork(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWo
     const [copyId, ...partitionIds] = ids;
     const notesId = schema.reserveId() as TableId;
     const handlesId = keepsHandles(before, after) ? undefined : (schema.reserveId() as TableId);
-    return { ...workOf('copy', before), copyId, partitionIds, notesId, handlesId };
+    return {
+      ...workOf('copy', before),
+      copyId,
+      partitionIds,
+      notesId,
+      handlesId,
+      hasExtendedSchema: hasExtendedSchema(after),
+    };
   });
 }
 

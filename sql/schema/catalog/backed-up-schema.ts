@@ -4,7 +4,14 @@
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
-import { identityOf, indexRanges, recordRanges, type TableInfo, tableRanges } from '../../../engine/index.ts';
+import {
+  identityOf,
+  indexRanges,
+  isGlobalIndex,
+  recordRanges,
+  type TableInfo,
+  tableRanges,
+} from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
@@ -31,6 +38,7 @@ import {
   runningJobs,
   tableKey,
 } from './meta-keys.ts';
+import { scanAll } from './range-scans.ts';
 import { readDatabases } from './schema-loader.ts';
 
 function rangeOfKey(key: Key): KeyRange {
@@ -104,14 +112,23 @@ export async function rangesOfObjects(
   return inKeyOrder(ranges);
 }
 
-/** Returns the tables that a backup of the objects contains, or all tables if `objects` is undefined. */
-export async function tablesOfObjects(
+/** Returns whether the table has global indexes or vectors. A vector index always has a vector column. */
+export function hasExtendedSchema({ columns, indexes }: TableInfo): boolean {
+  return indexes.some(isGlobalIndex) || columns.some(({ type }) => type.vector !== undefined);
+}
+
+/** Returns whether a backup of the objects, or of everything if they are undefined, may contain such a table. */
+export async function containsExtendedSchema(
   reader: Reader,
   objects: readonly ObjectName[] | undefined,
-): Promise<readonly TableInfo[]> {
+): Promise<boolean> {
   const databases = await readDatabases(reader);
   const names = objects ?? [...databases.keys()].map((database) => ({ database }));
-  return names.flatMap((name) => select(databases, name)?.tables ?? []);
+  if (names.some((name) => select(databases, name)?.tables.some(hasExtendedSchema))) return true;
+  // Only a backup of everything contains the shadow tables of running copies.
+  if (objects !== undefined) return false;
+  const jobs = (await scanAll(reader, runningJobs)).map(({ value }) => decodeJob(value));
+  return jobs.some(({ work }) => work?.kind === 'copy' && work.hasExtendedSchema !== false);
 }
 
 export class BackedUpSchema {

@@ -23,6 +23,8 @@ export interface JobWork {
   readonly partitionIds?: readonly TableId[] | undefined;
   /** The id of the map from old to new row handles, if the handles change. */
   readonly handlesId?: TableId | undefined;
+  /** Whether the shadow table has global indexes or vectors. Versions before 0.14.0 do not record it. */
+  readonly hasExtendedSchema?: boolean | undefined;
 }
 
 /** What the binlog contains instead of a statement that a MySQL replica could not run as written. */
