@@ -48,12 +48,12 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
     count: number,
     known: KeyCondition | undefined,
   ): PartChoice | undefined => {
-    const direct = compileChoice(table, chooser, count, known);
-    if (filters.length === 0) return direct;
+    if (filters.length === 0) return compileChoice(table, chooser, count, known);
     // The ranges for a partitioning function are moved to valid dates, so only their partitions can be intersected.
-    const combined = chooser.expression?.kind === 'call' ? undefined : known;
+    const isByFunction = chooser.expression?.kind === 'call';
+    const direct = isByFunction ? compileChoice(table, chooser, count, known) : undefined;
     return (context) => {
-      const condition = withImpliedRanges(combined, filters, table, chooser, context);
+      const condition = withImpliedRanges(isByFunction ? undefined : known, filters, table, chooser, context);
       const [implied, allowed] = [compileChoice(table, chooser, count, condition)?.(context), direct?.(context)];
       return implied && allowed ? new Set([...implied].filter((at) => allowed.has(at))) : (implied ?? allowed);
     };

@@ -27,7 +27,16 @@ const SCHEMES: readonly (readonly [type: string, by: string, filters: Readonly<R
     'year',
     { 'year(d) = year(now())': 'p1', "date(d) = '2023-12-31'": 'p0', 'year(d) in (2023, 2025)': 'p0,p2' },
   ],
-  ['date', '', { 'year(d) = 2024': 'p0,p1,p2', 'date(d) = curdate()': 'p2', "datediff(d, '2024-03-02') = 0": 'p1,p2' }],
+  [
+    'date',
+    '',
+    {
+      'year(d) = 2024': 'p0,p1,p2',
+      'date(d) = curdate()': 'p2',
+      "datediff(d, '2024-03-02') = 0": 'p1,p2',
+      "year(d) = 2024 and d >= '2024-03-01'": 'p2',
+    },
+  ],
   [
     'timestamp',
     'unix_timestamp',
