@@ -1,6 +1,8 @@
 /** The information functions, such as USER() and LAST_INSERT_ID(), and access to user variables. */
 
+import { defined } from '../../../base/index.ts';
 import type { Collation } from '../../charset/collation.ts';
+import { findCollation } from '../../charset/collations.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -27,6 +29,9 @@ import { scalar } from '../scalar.ts';
 
 /** A value that an earlier statement has set is constant in this one, so it can be the bound of an index range. */
 const OF_EARLIER_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };
+
+/** The collation of the names that CHARSET() and COLLATION() return. */
+const NAME_COLLATION = defined(findCollation('utf8mb3_general_ci'), 'utf8mb3_general_ci exists');
 
 interface SessionSpec {
   readonly name: string;
@@ -104,9 +109,12 @@ function typeProperty(name: string, length: number, property: (arg: Expression) 
     minArgs: 1,
     maxArgs: 1,
     traits: IMMUTABLE,
-    resolve: ([arg], options) => {
+    resolve: ([arg]) => {
       const value = property(arg!);
-      const type = typeof value === 'number' ? { ...integer(), length: 10 } : text(length)(options);
+      const type =
+        typeof value === 'number'
+          ? { ...integer(), length: 10 }
+          : withNullable(stringType(length, NAME_COLLATION), false);
       return { kind: 'constant', value, type, coercibility: 4 };
     },
     compile: () => {
