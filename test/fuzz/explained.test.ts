@@ -49,6 +49,8 @@ const WRONG: readonly (readonly [string, Difference])[] = [
   ['SELECT {{t1.c1} + {1}} FROM r1 t1', rows(['0'], ['1'])],
   ["SELECT {t1.id} FROM r1 t1 WHERE {{t1.c3} = {'2020-01-02'}}", rows([], ['1'])],
   ['SELECT {{1} / {3} * 3}', rows(['0.9999'], ['1.0000'])],
+  ['SELECT {{NULL} <=> {NULLIF({0}, {t1.c1})}} FROM r1 t1', rows(['0'], ['1'])],
+  ['SELECT {1}', error("1064 near 'a' at line 1", "1064 near 'ab' at line 1")],
   // Only the first of these rows differs in a known way.
   ['SELECT {CONCAT({1.50}, {t1.c1})} FROM r1 t1', rows(['1.50', '7'], ['1.5', '8'])],
   // No subexpression raises this error.
@@ -103,6 +105,21 @@ describe('the filter for known differences from MySQL', () => {
       'temporal-beside-other-type',
     );
     assert.equal(await explain('SELECT {GREATEST({t1.id}, {t1.c1})} FROM r1 t1', rows(['0'], ['1'])), undefined);
+  });
+
+  it('tolerates the extra rows that MySQL selects by NULL <=> NULLIF', async () => {
+    const query = 'SELECT {t1.id} FROM r1 t1 WHERE {{NULL} <=> {NULLIF({-1}, {t1.c1})}}';
+    assert.equal(await explain(query, rows([], ['1'])), 'null-safe-equal-to-nullif');
+  });
+
+  it('tolerates that MySQL refuses to alter the number 0 to a date, but no other number', () => {
+    const refusing = (value: string): string | undefined =>
+      explanation(
+        'ALTER TABLE r1 MODIFY c1 DATETIME',
+        error('no error', `1292 Incorrect datetime value: '${value}' for column 'c1' at row 1`),
+        TABLE,
+      );
+    assert.deepEqual(['0.00', '20200102'].map(refusing), ['alter-number-to-temporal', undefined]);
   });
 
   it('tolerates exactly the kinds of difference from MySQL that docs/mysql-edge-cases.md lists', () => {

@@ -74,8 +74,14 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
         : aspect === 'warnings' &&
           theirs !== 'none' &&
           [ours, theirs].flatMap(messagesIn).every((one) => /^12(64|65|92) /.test(one));
+    const refusesZero = ours === 'no error' && /^1292 Incorrect date(time)? value: '0(\.0+)?' /.test(theirs);
+    // The zeros after a decimal point become the month or the day.
+    const readsPoint =
+      aspect === 'rows' &&
+      /'\d{4}-\d\d-00/.test(theirs) &&
+      typeChanges(found).some(([from]) => from.startsWith('DECIMAL'));
     return (
-      isZeroInMySql &&
+      (isZeroInMySql || refusesZero || readsPoint) &&
       typeChanges(found).some(
         ([from, to]) => /^(\w*INT|YEAR|DECIMAL|DOUBLE|FLOAT)/.test(from) && /^(TIME|DATE)/.test(to),
       )

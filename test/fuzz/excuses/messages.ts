@@ -88,6 +88,15 @@ const RULES: readonly MessageRule[] = [
   {
     kind: 'non-numeric-string',
     covers: (message, side, { isShrunk, sql, ours, subexpressions }) => {
+      const lookedUp = /^1366 Incorrect decimal value: '(.*)' for column/s.exec(message)?.[1];
+      if (lookedUp !== undefined)
+        return (
+          isShrunk &&
+          side === 'theirs' &&
+          !isNumeric(lookedUp) &&
+          /^SELECT .* (WHERE|ON) /s.test(sql) &&
+          sql.includes(`'${lookedUp}'`)
+        );
       const text = truncatedNumber(message);
       if (!isShrunk || text === undefined) return isShrunk && side === 'theirs' && message === NO_DECIMAL;
       if (side === 'ours' || text === '') return true;
@@ -146,6 +155,21 @@ const RULES: readonly MessageRule[] = [
       / WHERE /.test(sql) &&
       /^12(67|70) .*\((\w+),IMPLICIT\).*\((?!\2,)\w+,IMPLICIT\)/.test(message) &&
       /( IN \(SELECT |FIELD\()/.test(sql),
+  },
+  {
+    kind: 'json-text-beside-other-charset',
+    covers: (message, side, { sql }) =>
+      side === 'theirs' &&
+      /^1267 (?=.*\(utf8mb4_bin,COERCIBLE\)).*\(latin1_\w+,IMPLICIT\)/.test(message) &&
+      /JSON_UNQUOTE\(|->>/.test(sql),
+  },
+  {
+    kind: 'split-character-in-message',
+    covers: (message, _side, { ours, theirs }) => {
+      const [start = '', end = ''] = ours.split(/(?=' at line \d+$)/);
+      const isSameOtherwise = numberOf(message) === 1064 && theirs.startsWith(start) && theirs.endsWith(end);
+      return isSameOtherwise && /^[^ -~]{1,3}$/.test(theirs.slice(start.length, -end.length));
+    },
   },
   {
     kind: 'zero-fraction-in-message',

@@ -3,7 +3,9 @@
  * already differ on a subexpression alone, then the excuse has to fit the innermost such subexpression.
  */
 
+import { findTimeZone, MICROS_PER_DAY } from '../../../engine/index.ts';
 import { decoded, differences } from '../answers.ts';
+import { NAMED_ZONES } from '../conditions.ts';
 import type { Subexpression } from '../evidence.ts';
 import type { Case, Excuse } from './excuse.ts';
 
@@ -78,7 +80,35 @@ function atOrBelow(suspect: Subexpression, fits: (one: Subexpression) => boolean
   return fits(suspect) || suspect.operands.some(fits);
 }
 
+/** Returns true if the local time occurs twice in one of the fuzzer's time zones. */
+function isRepeatedTime(value: string): boolean {
+  if (!DATE.test(value)) return false;
+  const localMicros = Date.parse(`${value.replace(' ', 'T')}Z`) * 1000;
+  return NAMED_ZONES.some((name) => {
+    const zone = findTimeZone(name)!;
+    const laterOffsetSeconds = zone.offsetSecondsAt(localMicros + MICROS_PER_DAY);
+    return zone.repeatSecondsAt(localMicros - laterOffsetSeconds * 1e6) > 0;
+  });
+}
+
 export const OPERAND_EXCUSES: readonly Excuse[] = [
+  excuse(
+    'null-safe-equal-to-nullif',
+    ({ shape, operands, ours, theirs }, { sql, aspect }) =>
+      shape === '? <=> ?' &&
+      aspect === 'rows' &&
+      / (WHERE|ON|HAVING) /.test(sql) &&
+      operands.some(is('null')) &&
+      operands.some((one) => one.shape.startsWith('NULLIF(')) &&
+      // MySQL agrees with Shoal once the comparison is in the select list.
+      differences(ours, theirs, true).length === 0,
+  ),
+  excuse(
+    'repeated-hour-in-choice',
+    (suspect, { aspect }) =>
+      aspect === 'outcome' &&
+      choicesOf(suspect).some((one) => one.type.startsWith('TIMESTAMP') && valuesOf(one).some(isRepeatedTime)),
+  ),
   excuse('date-string-as-time', ({ shape, operands }) => {
     const hasBareDate = operands.some(
       (one) => is('string')(one) && valuesOf(one).some((value) => /^\d{4}-\d\d-\d\d$/.test(value)),

@@ -109,6 +109,13 @@ ALTER TABLE parent MODIFY size ENUM('m', 's');
 ALTER TABLE parent RENAME COLUMN id TO number;
 ALTER TABLE child DROP FOREIGN KEY child_ibfk_1, CHANGE id number BIGINT;
 
+-- Numbers that MySQL would refuse or read as other dates.
+SET sql_mode = 'STRICT_ALL_TABLES';
+CREATE TABLE t (a DECIMAL(5,2), b INT);
+INSERT INTO t VALUES (0, 0), (114, 114);
+ALTER TABLE t MODIFY a DATETIME;
+ALTER TABLE t MODIFY b DATE;
+
 -- Rows that are logged again keep the generated values of a lenient session.
 SET sql_mode = '';
 CREATE TABLE t (b BIT(64), at TIMESTAMP NOT NULL, day DATE AS (CAST(at AS DATE)) STORED);
