@@ -10,6 +10,7 @@
 import { spawn } from 'node:child_process';
 import { connect, Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
+import type { Connection } from '../env.ts';
 import {
   type ChildProcess,
   INTERRUPTED_SLOTS,
@@ -17,6 +18,7 @@ import {
   type ProcessExit,
   type Processes,
 } from '../processes.ts';
+import { readDirectly, writeDirectly } from './direct-socket.ts';
 import { wrapSocket } from './real-network.ts';
 import { connectionOver, threadStart } from './real-threads.ts';
 import { runtime } from './runtime.ts';
@@ -33,6 +35,24 @@ const MAX_STDERR_TAIL = 4096;
 const THREADS_BY_CORES = '--v8-pool-size=0';
 /** V8 sizes the young generation by the machine's memory, so for a smaller heap it must be reduced too. */
 const SMALL_HEAP_MEGABYTES = 512;
+
+/** Larger messages may not fit into the socket's buffer, and the stream costs little in comparison. */
+const MAX_DIRECT_BYTES = 16_384;
+
+/** Most messages on a link are small, so it bypasses Node's streams where it can. */
+function linkOver(socket: Socket): Connection {
+  return {
+    ...wrapSocket(socket),
+    write: (bytes) => {
+      const taken = bytes.length > MAX_DIRECT_BYTES ? 0 : writeDirectly(socket, bytes, bytes.length);
+      return taken === bytes.length || socket.write(bytes.subarray(taken));
+    },
+    onData: (listener) => {
+      readDirectly(socket, listener);
+      socket.on('data', listener);
+    },
+  };
+}
 
 function start(
   keepsParentAlive: boolean,
@@ -65,7 +85,7 @@ function start(
   };
   return {
     processId: child.pid,
-    connection: wrapSocket(child.stdio[LINK_FD] as Socket),
+    connection: linkOver(child.stdio[LINK_FD] as Socket),
     interrupt: send,
     probe: () => {
       unansweredProbes++;
@@ -126,7 +146,7 @@ export function connectToParent(): ParentLink {
   const thread = threadStart();
   const slots = thread === undefined ? watchLifeline() : (thread.data as Uint32Array);
   return {
-    connection: thread === undefined ? wrapSocket(inheritedSocket(LINK_FD)) : connectionOver(thread.port),
+    connection: thread === undefined ? linkOver(inheritedSocket(LINK_FD)) : connectionOver(thread.port),
     isInterrupted: (work) => slots[work % INTERRUPTED_SLOTS] === work,
   };
 }
