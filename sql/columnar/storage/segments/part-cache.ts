@@ -41,13 +41,23 @@ export class CacheSlot<T> {
   value: T | undefined;
   bytes = 0;
   lastUse = 0;
+  /** The neighbors in the order of use. A slot that is not cached is its own neighbor. */
+  older: CacheSlot<unknown> = this;
+  newer: CacheSlot<unknown> = this;
+}
+
+function unlink(slot: CacheSlot<unknown>): void {
+  slot.older.newer = slot.newer;
+  slot.newer.older = slot.older;
+  slot.older = slot;
+  slot.newer = slot;
 }
 
 export class PartCache {
   readonly budget: CacheBudget;
   readonly #index: number;
-  /** In the order of their last use. */
-  readonly #slots = new Set<CacheSlot<unknown>>();
+  /** Closes the ring of cached slots, between the most and the least recently used one. */
+  readonly #ring = new CacheSlot<unknown>();
   #clock = 0;
   #bytes = 0;
 
@@ -63,11 +73,18 @@ export class PartCache {
 
   get<T>(slot: CacheSlot<T>): T | undefined {
     if (slot.value !== undefined && slot.lastUse !== this.#clock) {
-      this.#slots.delete(slot);
-      this.#slots.add(slot);
+      unlink(slot);
+      this.#append(slot);
       slot.lastUse = ++this.#clock;
     }
     return slot.value;
+  }
+
+  #append(slot: CacheSlot<unknown>): void {
+    slot.older = this.#ring.older;
+    slot.newer = this.#ring;
+    slot.older.newer = slot;
+    this.#ring.older = slot;
   }
 
   /** Offers a value after a miss, and returns it. */
@@ -75,23 +92,24 @@ export class PartCache {
     this.drop(slot);
     const previousUse = slot.lastUse;
     slot.lastUse = ++this.#clock;
-    const bytes = valueBytes + ENTRY_BYTES;
+    const bytes = Math.ceil(valueBytes) + ENTRY_BYTES;
     const room = this.trim();
     if (bytes > room) return value;
-    for (const victim of this.#slots) {
-      if (this.#bytes + bytes <= room) break;
+    while (this.#bytes + bytes > room) {
+      const victim = this.#ring.newer;
       if (victim.lastUse > previousUse) return value;
       this.drop(victim);
     }
     slot.value = value;
     slot.bytes = bytes;
-    this.#slots.add(slot);
+    this.#append(slot);
     this.#count(bytes);
     return value;
   }
 
   drop(slot: CacheSlot<unknown>): void {
-    if (!this.#slots.delete(slot)) return;
+    if (slot.newer === slot) return;
+    unlink(slot);
     slot.value = undefined;
     this.#count(-slot.bytes);
   }
@@ -108,11 +126,7 @@ export class PartCache {
    */
   trim(): number {
     const room = this.#capacityBytes();
-    if (this.#bytes <= room) return room;
-    for (const victim of this.#slots) {
-      this.drop(victim);
-      if (this.#bytes <= room) break;
-    }
+    while (this.#bytes > room) this.drop(this.#ring.newer);
     return room;
   }
 
