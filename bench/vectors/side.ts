@@ -4,7 +4,7 @@ import type { DataSet, Query } from './data.ts';
 
 export interface Side {
   readonly processId: number | undefined;
-  /** The variable that trades time for recall, and its values to try in order. The first is its default. */
+  /** The variable that trades time for recall, and its values to try in ascending order. */
   readonly setting: { readonly name: string; readonly values: readonly number[] };
   /** Returns the first column of the result. */
   run(sql: string): Promise<readonly unknown[]>;
