@@ -14,6 +14,7 @@ export interface Workspace<Kernels> {
   readonly kernels: Kernels;
   readonly bytes: Uint8Array;
   readonly floats: Float32Array;
+  readonly words: Int32Array;
 }
 
 /**
@@ -29,7 +30,13 @@ export function lazyWorkspace<Kernels>(base64: string): (bytes: number) => Works
     compiled ??= new WebAssembly.Module(Buffer.from(base64, 'base64'));
     const memory = new WebAssembly.Memory({ initial: Math.ceil((2 * bytes) / PAGE_BYTES) });
     const kernels = new WebAssembly.Instance(compiled, { workspace: { memory } }).exports as Kernels;
-    workspace = { kernels, bytes: new Uint8Array(memory.buffer), floats: new Float32Array(memory.buffer) };
+    const { buffer } = memory;
+    workspace = {
+      kernels,
+      bytes: new Uint8Array(buffer),
+      floats: new Float32Array(buffer),
+      words: new Int32Array(buffer),
+    };
     return workspace;
   };
 }

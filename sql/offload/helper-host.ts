@@ -110,7 +110,7 @@ export class HelperHost implements QueryHost {
     const number = this.#lastQueryId;
     this.#queries.set(number, query);
     this.#queryIds.set(query, number);
-    this.#link.send('run', number, ...query.body);
+    this.#link.send(query.kind ?? 'run', number, ...query.body);
     this.#pollTimer ??= this.#env.timers.after(POLL_MS, () => this.#poll());
   }
 

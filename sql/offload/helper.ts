@@ -40,6 +40,8 @@ export interface HostedReplicas {
    * replicas are sharded.
    */
   compilerAt(ts: Ts, statement: HostedStatement, nodes?: NodeCalls): PlanCompiler;
+  /** Returns the response to a `search` frame. Rejects with ColumnsUnavailable. */
+  search(plan: PreparedPlan, request: Buffer, statement: Omit<HostedStatement, 'task'>): Promise<Buffer>;
   /** Keeps the files that a query may read until the returned function is called. */
   hold(): () => void;
   /** Returns the distributed form of a plan. */
@@ -94,9 +96,8 @@ class HelperStatement {
   /** Runs the statement and sends its result or error to the server. */
   async run(body: Buffer, options: HelperOptions, memory: MemoryAccount, queries: QueryCache): Promise<void> {
     try {
-      const taskAt = 4 + body.readUInt32LE(0);
-      const query = queries.get(body.subarray(4, taskAt));
-      const result = await this.#run(query, unpack<Task>(body.subarray(taskAt)), options, memory);
+      const { query, rest } = splitBody(body, queries);
+      const result = await this.#run(query, unpack<Task>(rest), options, memory);
       this.#link.send('done', this.#number, pack(result));
     } catch (error) {
       this.#link.send('failed', this.#number, packFailure(error));
@@ -166,6 +167,12 @@ class HelperStatement {
   }
 }
 
+/** Returns the plan with which a frame starts, and the bytes after it. */
+function splitBody(body: Buffer, queries: QueryCache): { readonly query: PortableQuery; readonly rest: Buffer } {
+  const end = 4 + body.readUInt32LE(0);
+  return { query: queries.get(body.subarray(4, end)), rest: body.subarray(end) };
+}
+
 function compiled(
   { plan, readsTables }: PortableQuery,
   statement: HostedStatement,
@@ -203,6 +210,10 @@ export class Helper {
       else this.#link.send('copied', number, answer);
       return;
     }
+    if (frame.kind === 'search') {
+      void this.#search(frame);
+      return;
+    }
     if (frame.kind !== 'run') {
       // Responses may still arrive for a statement that has already failed.
       this.#statements.get(number)?.receive(frame);
@@ -215,6 +226,21 @@ export class Helper {
       this.#statements.delete(number);
       release?.();
     });
+  }
+
+  async #search({ statement: number, body }: Frame): Promise<void> {
+    const replicas = defined(this.#options.replicas, 'the helper holds columnar replicas');
+    const isInterrupted = (): boolean => this.#options.isInterrupted(number);
+    const release = replicas.hold();
+    try {
+      const { query, rest } = splitBody(body, this.#queries);
+      const statement = { env: this.#options.env, memory: this.#memory, isInterrupted };
+      this.#link.send('done', number, await replicas.search(query.plan, rest, statement));
+    } catch (error) {
+      this.#link.send('failed', number, packFailure(error));
+    } finally {
+      release();
+    }
   }
 }
 

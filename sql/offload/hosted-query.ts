@@ -4,6 +4,8 @@ import type { ValueOrPromise } from '../../base/index.ts';
 import type { Frame } from './link.ts';
 
 export interface HostedQuery {
+  /** The frame that starts it, if that is not `run`. */
+  readonly kind?: 'search';
   /** The packed plan and task. */
   readonly body: readonly Uint8Array[];
   /** The reads that are waiting for a response. */

@@ -12,6 +12,7 @@ import { assert, type Connection, type Timers } from '../../base/index.ts';
  * | kind | sender | meaning |
  * |---|---|---|
  * | run | server | A plan and a snapshot of its session. |
+ * | search | server | A plan that searches a vector index without a session, and its arguments. `done` has the result. |
  * | more | server | This many bytes of rows were consumed. |
  * | answer, refusal | server | The response to a call, or its error. |
  * | ready | helper | The helper has loaded its code. |
@@ -35,6 +36,7 @@ const KINDS = [
   'failed',
   'copy',
   'copied',
+  'search',
 ] as const;
 
 export type FrameKind = (typeof KINDS)[number];

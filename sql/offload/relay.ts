@@ -1,5 +1,6 @@
 /** Prepares a plan for execution in another process, together with the session state that it needs. */
 
+import type { FieldType } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { SelectPlan } from '../execution/executor/select-plan.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
@@ -10,7 +11,7 @@ import { pack } from './packing.ts';
 import type { PartSource } from './parts.ts';
 import { packedQuery } from './portable-query.ts';
 import { QueryReads } from './read-proxy.ts';
-import { RelayedQuery } from './relayed-query.ts';
+import { RelayedQuery, type RelayedStatement } from './relayed-query.ts';
 import { imageOf } from './session-image.ts';
 import type { Task } from './task.ts';
 
@@ -34,19 +35,23 @@ export function relayOf(
   // Encoded packets cannot be sliced, so values are requested if sql_select_limit applies or rows already sent must be
   // skipped.
   const rowFormat = run.selectLimit === undefined && run.sentRows === 0 ? writer.rowFormat : undefined;
-  const task: Task = {
-    parameters: run.parameters,
-    rowFormat,
-    statementMicros: run.statementMicros,
-    isStrict: run.statementKind === 'update',
-    session: imageOf(session),
-    ...columns,
-  };
-  const body = [u32(query.length), query, pack(task)];
-  const deadlineMs = oneRowDeadlineMs(plan, session);
+  const statement = { run, session, deadlineMs: oneRowDeadlineMs(plan, session) };
   const output = plan.columns.map((column) => column.type);
-  return (host, reader, nodes) =>
-    new RelayedQuery(host, new QueryReads(reader, run, nodes), { run, session, deadlineMs }, output, body);
+  const isStrict = run.statementKind === 'update';
+  return relayPacked(query, output, statement, { parameters: run.parameters, rowFormat, isStrict, ...columns });
+}
+
+/** Returns the relay for a packed PortableQuery whose columns have the types `output`. */
+export function relayPacked(
+  query: Buffer,
+  output: readonly FieldType[],
+  statement: RelayedStatement,
+  settings: Omit<Task, 'statementMicros' | 'session'>,
+): Relay {
+  const { run, session } = statement;
+  const task: Task = { statementMicros: run.statementMicros, session: imageOf(session), ...settings };
+  const body = [u32(query.length), query, pack(task)];
+  return (host, reader, nodes) => new RelayedQuery(host, new QueryReads(reader, run, nodes), statement, output, body);
 }
 
 /**

@@ -12,13 +12,22 @@ export const STEP_ROWS = 1024;
 /** Returns the positions in `rows` of those that pass. */
 export type RowFilter = (rows: readonly number[]) => readonly number[];
 
-export interface FilterContext {
-  readonly evaluation: EvaluationContext;
-  /** Charges memory that is held until the search ends. */
-  hold(bytes: number): void;
-}
+/** Charges memory that is held until the search ends. */
+export type Hold = (bytes: number) => void;
 
-export type OpenFilter = (view: ReplicaView, block: BlockView, context: FilterContext) => Steps<RowFilter>;
+export type OpenFilter = (
+  view: ReplicaView,
+  block: BlockView,
+  hold: Hold,
+  evaluation: EvaluationContext,
+) => Steps<RowFilter>;
+
+/** Returns undefined if all rows of the block are visible. */
+export function visibilityFilter({ rows: visible }: BlockView, hold: Hold): RowFilter | undefined {
+  if (visible === undefined) return undefined;
+  hold(visible.byteLength);
+  return (rows) => allRows(rows.length).filter((at) => contains(visible, rows[at]!));
+}
 
 /**
  * A search alternates between the blocks, and usually tests only the few rows that are near enough. If the columns of a
@@ -27,15 +36,13 @@ export type OpenFilter = (view: ReplicaView, block: BlockView, context: FilterCo
 export function compileBlockFilter({ table, offsets, columns, conditions }: PhysicalScan): OpenFilter {
   const tested = offsets.map((offset) => table.columns[offset]);
   const readers = tested.map(readerOf);
-  const predicate = conditions.length === 0 ? undefined : compileConjunction(conditions);
-  return function* (view, block, { evaluation, hold }) {
-    const visible = block.rows;
-    hold(visible?.byteLength ?? 0);
+  const predicate = compileConjunction(conditions);
+  return function* (view, block, hold, evaluation) {
+    const visible = visibilityFilter(block, hold);
     const filter: RowFilter = (rows) => {
-      const all = allRows(rows.length);
-      const positions = visible === undefined ? all : all.filter((at) => contains(visible, rows[at]!));
-      if (predicate === undefined || positions.length === 0) return positions;
-      const selection = new Int32Array(positions === all ? rows : positions.map((at) => rows[at]!));
+      const positions = visible?.(rows) ?? allRows(rows.length);
+      if (positions.length === 0) return positions;
+      const selection = new Int32Array(visible === undefined ? rows : positions.map((at) => rows[at]!));
       const vectors = readers.map(
         (read, i): Vector => ({
           kind: 'plain',

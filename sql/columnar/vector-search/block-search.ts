@@ -8,8 +8,7 @@ import type { BlockState } from '../storage/table-view.ts';
 import { type VectorAt, vectorsOf } from '../storage/vector-index/build-index.ts';
 import { type CodeChunk, isSameIndex } from '../storage/vector-index/index-format.ts';
 import type { IndexSpace } from '../storage/vector-index/index-space.ts';
-import { positionOfLeast } from '../storage/vector-index/k-means.ts';
-import { centroidDistances, QueryResidual } from '../storage/vector-index/kernels.ts';
+import { Centroids, ClusterScan, positionOfLeast } from '../storage/vector-index/kernels.ts';
 import type { SegmentIndex } from '../storage/vector-index/segment-index.ts';
 import { indexedColumn, originVector } from '../storage/vector-index/table-indexes.ts';
 import { type RowFilter, STEP_ROWS } from './block-filter.ts';
@@ -39,13 +38,13 @@ export class BlockSearch {
   readonly #search: Search;
   readonly #state: BlockState;
   readonly #keyPrefix: string;
-  readonly #filter: RowFilter;
+  readonly #filter: RowFilter | undefined;
   readonly #index: SegmentIndex | undefined;
   /** The squared distance to each centroid, or Infinity once the cluster has been visited. */
   #distances: Float32Array | undefined;
   readonly clusterCount: number;
 
-  constructor(search: Search, state: BlockState, keyPrefix: string, filter: RowFilter) {
+  constructor(search: Search, state: BlockState, keyPrefix: string, filter: RowFilter | undefined) {
     const wanted = indexedColumn(search.column, search.probe.metric);
     this.#search = search;
     this.#state = state;
@@ -53,6 +52,11 @@ export class BlockSearch {
     this.#filter = filter;
     this.#index = state.vectorIndexes?.find(({ stored }) => isSameIndex(stored, wanted));
     this.clusterCount = this.#index?.stored.clusterCount ?? 0;
+  }
+
+  get hasUnclusteredRows(): boolean {
+    const directory = this.#index?.cachedDirectory ?? this.#index?.directory();
+    return directory === undefined || directory.extreme.length + directory.undefined.length + directory.null.length > 0;
   }
 
   /** Adds the rows that are in no cluster, with their exact distances. */
@@ -80,7 +84,7 @@ export class BlockSearch {
     let keys: KeyList | undefined;
     for (let from = 0; from < all.length; from += STEP_ROWS) {
       const rows = all.slice(from, from + STEP_ROWS);
-      for (const at of this.#filter(rows)) {
+      for (const at of this.#filter?.(rows) ?? allRows(rows.length)) {
         const distance = distanceOf(rows[at]!);
         if (distance === undefined || distance > candidates.radius) continue;
         keys ??= this.#state.contents.keys();
@@ -94,8 +98,8 @@ export class BlockSearch {
   visitNextCluster(): void {
     const { space, point, deviations } = this.#search;
     const index = this.#index!;
-    const directory = index.cachedDirectory ?? index.directory();
-    this.#distances ??= centroidDistances(directory.centroids, space.width)(point).slice();
+    const directory = (this.#distances && index.cachedDirectory) ?? index.directory();
+    this.#distances ??= new Centroids(directory.centroids, space.width).distancesTo(point);
     const cluster = positionOfLeast(this.#distances);
     const distance = Math.sqrt(this.#distances[cluster]!);
     this.#distances[cluster] = Number.POSITIVE_INFINITY;
@@ -103,12 +107,15 @@ export class BlockSearch {
 
     const signs = index.signs(directory, cluster);
     const centroid = directory.centroids.subarray(cluster * space.width, (cluster + 1) * space.width);
-    const residual = new QueryResidual(point, centroid, signs);
-    const near = residual.nearPositions(distance, this.#reach(distance), deviations);
-    const passing = near.length === 0 ? near : this.#filter(near.map((position) => signs.rows[position]!));
+    const scan = new ClusterScan(point, centroid, distance, signs);
+    const near = scan.nearPositions(this.#reach(distance), deviations);
+    if (near.length === 0) return;
+    const passing = this.#filter?.(near.map((position) => scan.rowAt(position))).map((at) => near[at]!) ?? near;
     if (passing.length === 0) return;
     const codes = index.codes(directory, cluster);
-    for (const at of passing) this.#refine(codes, near[at]!, residual);
+    // The radius shrinks as rows are added.
+    for (const position of passing)
+      if (scan.isNear(position, this.#reach(distance))) this.#refine(codes, position, scan);
   }
 
   /** Returns the radius between points, with room for the error in distances of this magnitude. */
@@ -117,13 +124,10 @@ export class BlockSearch {
     return space.fromMetric(candidates.radius) + FLOAT_ERROR * (pointLength + distance);
   }
 
-  #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, residual: QueryResidual): void {
+  #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, scan: ClusterScan): void {
     const { space, candidates, pointLength, deviations } = this.#search;
     const scale = scales[position]!;
-    const distance = residual.distanceToCode(
-      codes.subarray(position * space.width, (position + 1) * space.width),
-      scale,
-    );
+    const distance = scan.distanceToCode(codes.subarray(position * space.width, (position + 1) * space.width), scale);
     // The rounding error has a part along the line to the query, and a part across it that only adds to the distance.
     const variance = ROUNDING_VARIANCE * scale * scale;
     const along = (deviations + EXTRA_CODE_DEVIATIONS) * Math.sqrt(variance) + FLOAT_ERROR * (pointLength + distance);

@@ -1,13 +1,15 @@
-/** The server's side of a search in a vector index. It runs as a small query in the replica process or on the nodes. */
+/**
+ * The server's side of a search in a vector index. It runs as a small query in the replica process or on the nodes. Copying
+ * the session for that query costs as much as the search, so one that needs no session is sent as a single request.
+ */
 
 import type { Batch } from '../../../engine/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { u32 } from '../../offload/link.ts';
 import { pack } from '../../offload/packing.ts';
-import { QueryReads } from '../../offload/read-proxy.ts';
-import { RelayedQuery } from '../../offload/relayed-query.ts';
-import { imageOf } from '../../offload/session-image.ts';
-import type { PortableQuery, Task } from '../../offload/task.ts';
+import { relayPacked } from '../../offload/relay.ts';
+import { requestSearch } from '../../offload/search-request.ts';
+import type { PortableQuery } from '../../offload/task.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
 import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { drain } from '../../session/state/result-delivery.ts';
@@ -16,6 +18,7 @@ import type { VectorSearchRequest } from '../../statement/statement-context.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
 import { MAX_VECTOR_LAG_WAIT_MS } from '../limits.ts';
 import { typesOf } from '../plan-properties.ts';
+import { argumentsOf, candidateBatch, decodeCandidates, encodeSearch, needsSession } from './search-messages.ts';
 
 const packedSearches = new WeakMap<PhysicalScan, Buffer>();
 
@@ -37,23 +40,24 @@ export async function searchReplicas(
   session: RunningSession,
 ): Promise<readonly Batch[] | undefined> {
   const query = memoized(packedSearches, search, packSearch);
-  const task: Task = {
-    parameters,
-    rowFormat: undefined,
-    statementMicros: run.statementMicros,
-    session: imageOf(session),
-    columnsAt: ts,
-    spread: route.spread,
-  };
+  const output = typesOf(search);
   try {
     const waitLimit = { limitMs: MAX_VECTOR_LAG_WAIT_MS, checkInterrupted: () => run.checkInterrupted() };
     const { host, nodes } = await route.reach([search.table.id], ts, waitLimit);
+    if (nodes === undefined && !needsSession(search.probe)) {
+      const body = [u32(query.length), query, encodeSearch(ts, argumentsOf(search.probe, parameters, run))];
+      return [candidateBatch(decodeCandidates(await requestSearch(host, body, waitLimit.checkInterrupted)), output)];
+    }
     const statement = { run, session, deadlineMs: Number.POSITIVE_INFINITY };
-    const body = [u32(query.length), query, pack(task)];
-    const source = new RelayedQuery(host, new QueryReads(undefined, run, nodes), statement, typesOf(search), body);
+    const relay = relayPacked(query, output, statement, {
+      parameters,
+      rowFormat: undefined,
+      columnsAt: ts,
+      spread: route.spread,
+    });
     const batches: Batch[] = [];
     await drain(
-      source,
+      relay(host, undefined, nodes),
       (batch) => void batches.push(batch),
       () => undefined,
     );

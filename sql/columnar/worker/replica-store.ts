@@ -3,8 +3,8 @@
  * the queries that read them.
  */
 
-import type { TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
-import type { Batch } from '../../../engine/index.ts';
+import { assert, type TableId, Task, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, sqlErrors } from '../../../engine/index.ts';
 import type { PlanCompiler } from '../../execution/executor/compile-plan.ts';
 import type { HostedReplicas, HostedStatement, NodeCalls } from '../../offload/helper.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
@@ -18,7 +18,9 @@ import { typesOf } from '../plan-properties.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import { ParallelQuery } from '../threads/parallel-query.ts';
 import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
+import { searchIndex } from '../vector-search/index-search.ts';
 import { compileProbe } from '../vector-search/probe-operator.ts';
+import { decodeSearch, encodeCandidates } from '../vector-search/search-messages.ts';
 import { columnarCompiler, type LoopSizes } from './plan-compiler.ts';
 import { ReplicaSet, type ReplicaSetOptions, type StorageSizes } from './replica-set.ts';
 import { scannedTables } from './scanned-tables.ts';
@@ -79,6 +81,25 @@ export class ReplicaStore implements HostedReplicas {
   /** Returns undefined if no replica of the table can serve this timestamp. */
   view(table: TableId, ts: Ts): ReplicaView | undefined {
     return this.replicas.view(table, ts);
+  }
+
+  async search(
+    { plan }: PreparedPlan,
+    request: Buffer,
+    { env, memory, isInterrupted }: Omit<HostedStatement, 'task'>,
+  ): Promise<Buffer> {
+    assert(plan.kind === 'scan' && plan.probe !== undefined, 'the plan of a search probes a vector index');
+    const given = decodeSearch(request);
+    const task = new Task(env);
+    const found = await searchIndex(plan.probe, given, {
+      viewAt: (id) => this.view(id, given.ts),
+      memory,
+      yieldIfDue: () => task.yieldIfDue(),
+      checkInterrupted: () => {
+        if (isInterrupted()) throw sqlErrors.queryInterrupted();
+      },
+    });
+    return encodeCandidates(found);
   }
 
   compilerAt(ts: Ts, statement: HostedStatement, nodes?: NodeCalls): PlanCompiler {

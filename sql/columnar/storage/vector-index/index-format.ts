@@ -42,6 +42,7 @@ export interface Directory extends UnclusteredRows {
   readonly extents: Int32Array;
 }
 
+/** ClusterScan reads this chunk in its stored form. */
 export interface SignChunk {
   readonly rows: Int32Array;
   readonly squaredLengths: Float32Array;
@@ -94,6 +95,10 @@ export function writeArrays<Chunk>(writer: ChunkWriter, layout: Layout<Chunk>, c
       words.putBytes(new Uint8Array(buffer, byteOffset, byteLength));
     }
   });
+}
+
+export function readWords(reader: ChunkReader): Int32Array {
+  return new Int32Array(reader.copyOf(0, reader.input.length));
 }
 
 export function readArrays<Chunk>(reader: ChunkReader, layout: Layout<Chunk>): Chunk {

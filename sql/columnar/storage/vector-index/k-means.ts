@@ -1,7 +1,7 @@
 /** Lloyd's k-means algorithm, which divides the rows of a segment into clusters. */
 
 import type { Steps } from '../../../../base/index.ts';
-import { centroidDistances } from './kernels.ts';
+import { Centroids } from './kernels.ts';
 
 const ITERATIONS = 6;
 const POINTS_PER_STEP = 128;
@@ -14,23 +14,13 @@ export function* assignPoints(
   visit: (point: Float32Array, cluster: number, at: number) => void,
 ): Steps<void> {
   for (let from = 0; from < count; from += POINTS_PER_STEP) {
-    const distancesOf = centroidDistances(centroids, width);
+    const loaded = new Centroids(centroids, width);
     for (let at = from; at < Math.min(count, from + POINTS_PER_STEP); at++) {
       const point = pointAt(at);
-      if (point !== undefined) visit(point, positionOfLeast(distancesOf(point)), at);
+      if (point !== undefined) visit(point, loaded.nearestTo(point), at);
     }
     yield;
   }
-}
-
-export function positionOfLeast(values: Float32Array): number {
-  let best = 0;
-  for (let i = 1, least = values[0]!; i < values.length; i++) {
-    if (values[i]! >= least) continue;
-    least = values[i]!;
-    best = i;
-  }
-  return best;
 }
 
 /** Returns `count` centroids in one array. Some may be nearest to no point. */

@@ -1,86 +1,142 @@
 /** Calls the loops of kernels.wat. They share one memory, so an object of this file is valid until the next one is made. */
 
 import { FLOAT_BYTES, lazyWorkspace, type Workspace } from '../../../../engine/index.ts';
-import type { SignChunk } from './index-format.ts';
 import { KERNEL_BYTES } from './kernel-bytes.ts';
 
 interface Kernels {
   distances(size: number, centroids: number, end: number, to: number): void;
+  positionOfLeast(from: number, end: number): number;
   subtract(size: number): number;
   tabulate(size: number, step: number): number;
   sumSubsets(size: number, signs: number, end: number, to: number): void;
-  selectNear(at: number, size: number, to: number, slope: number, base: number, spread: number, limit: number): number;
+  selectNear(
+    at: number,
+    size: number,
+    sums: number,
+    to: number,
+    slope: number,
+    base: number,
+    spread: number,
+    limit: number,
+  ): number;
   distanceToCode(size: number, code: number, scale: number): number;
 }
 
 const workspaceOf = lazyWorkspace<Kernels>(KERNEL_BYTES);
 
-/** Returns a function that gives the squared distances from a point to all centroids, in the same array each time. */
-export function centroidDistances(centroids: Float32Array, width: number): (point: Float32Array) => Float32Array {
-  const size = width * FLOAT_BYTES;
-  const end = size + centroids.byteLength;
-  const count = centroids.length / width;
-  const { kernels, floats } = workspaceOf(end + count * FLOAT_BYTES);
-  floats.set(centroids, width);
-  const distances = new Float32Array(floats.buffer, end, count);
-  return (point) => {
-    floats.set(point);
-    kernels.distances(size, size, end, end);
-    return distances;
-  };
-}
+/** The kernels may write this far beyond an array. */
+const PADDING_BYTES = 64;
 
-/** The query relative to the centroid of one cluster. */
-export class QueryResidual {
+/** Measures the distances from points to a set of centroids. */
+export class Centroids {
   readonly #workspace: Workspace<Kernels>;
   readonly #size: number;
-  readonly #step: number;
-  readonly #cluster: SignChunk;
-  /** The size of an array with a float for each row, including those that pad the last group. */
-  readonly #arrayBytes: number;
+  /** The addresses between which the distances are stored. */
+  readonly #from: number;
+  readonly #end: number;
 
-  constructor(query: Float32Array, centroid: Float32Array, cluster: SignChunk) {
-    this.#size = query.byteLength;
-    this.#cluster = cluster;
-    this.#arrayBytes = (FLOAT_BYTES * 8 * cluster.signs.length) / query.length;
-    // The query and its tables are followed by the signs, three arrays of the cluster, the sums and the selected positions.
-    this.#workspace = workspaceOf(2 * this.#size + cluster.signs.length + 5 * this.#arrayBytes);
-    const { kernels, floats } = this.#workspace;
+  constructor(centroids: Float32Array, width: number) {
+    this.#size = width * FLOAT_BYTES;
+    this.#from = this.#size + centroids.byteLength;
+    this.#end = this.#from + centroids.byteLength / width;
+    this.#workspace = workspaceOf(this.#end + PADDING_BYTES);
+    this.#workspace.floats.set(centroids, width);
+  }
+
+  #measure(point: Float32Array): void {
+    this.#workspace.floats.set(point);
+    this.#workspace.kernels.distances(this.#size, this.#size, this.#from, this.#from);
+  }
+
+  /** Returns the squared distances in a new array. */
+  distancesTo(point: Float32Array): Float32Array {
+    this.#measure(point);
+    return this.#workspace.floats.slice(this.#from / FLOAT_BYTES, this.#end / FLOAT_BYTES);
+  }
+
+  nearestTo(point: Float32Array): number {
+    this.#measure(point);
+    return this.#workspace.kernels.positionOfLeast(this.#from, this.#end);
+  }
+}
+
+export function positionOfLeast(distances: Float32Array): number {
+  const size = distances.length * FLOAT_BYTES;
+  const { kernels, floats } = workspaceOf(size + PADDING_BYTES);
+  floats.set(distances);
+  return kernels.positionOfLeast(0, size);
+}
+
+/**
+ * Estimates the distances from a query to the rows of one cluster. The memory holds the query minus the centroid, its
+ * tables, the cluster's sign chunk, a sum for each row, and the selected positions.
+ */
+export class ClusterScan {
+  readonly #workspace: Workspace<Kernels>;
+  readonly #size: number;
+  /** The distance from the query to the centroid. */
+  readonly #distance: number;
+  readonly #rowCount: number;
+  /** The address of the chunk's first array, and the distance to each next one. */
+  readonly #rows: number;
+  readonly #stride: number;
+  readonly #sums: number;
+
+  /** `chunk` has the stored words of a SIGN_CHUNK. */
+  constructor(query: Float32Array, centroid: Float32Array, distance: number, chunk: Int32Array) {
+    this.#size = query.length * FLOAT_BYTES;
+    this.#distance = distance;
+    this.#rowCount = chunk[0]! >> 2;
+    this.#rows = 2 * this.#size + FLOAT_BYTES;
+    this.#stride = chunk[0]! + FLOAT_BYTES;
+    this.#sums = 2 * this.#size + chunk.length * FLOAT_BYTES;
+    this.#workspace = workspaceOf(this.#sums + 2 * (this.#stride + PADDING_BYTES));
+    const { floats, words } = this.#workspace;
     floats.set(query);
     floats.set(centroid, query.length);
-    this.#step = kernels.subtract(this.#size);
+    words.set(chunk, 2 * query.length);
   }
 
   /**
    * Returns the positions of the rows that may be within `radius`, allowing for `deviations` standard deviations of the
-   * estimate from their sign bits. `length` is the length of this residual.
+   * estimate from their sign bits. It must be called once, before the other methods.
    */
-  nearPositions(length: number, radius: number, deviations: number): number[] {
-    const { kernels, floats, bytes } = this.#workspace;
-    const [size, step, cluster, stride] = [this.#size, this.#step, this.#cluster, this.#arrayBytes];
-    const arrays = 2 * size + cluster.signs.length;
-    const selected = arrays + 4 * stride;
-    bytes.set(cluster.signs, 2 * size);
-    floats.set(cluster.squaredLengths, arrays / FLOAT_BYTES);
-    floats.set(cluster.factors, (arrays + stride) / FLOAT_BYTES);
-    floats.set(cluster.deviations, (arrays + 2 * stride) / FLOAT_BYTES);
-    const total = kernels.tabulate(size, step);
-    kernels.sumSubsets(size, 2 * size, arrays, arrays + 3 * stride);
+  nearPositions(radius: number, deviations: number): number[] {
+    const { kernels, words } = this.#workspace;
+    const stride = this.#stride;
+    const sums = this.#sums;
+    const selected = sums + stride + PADDING_BYTES;
+    const step = kernels.subtract(this.#size);
+    const total = kernels.tabulate(this.#size, step);
+    kernels.sumSubsets(this.#size, this.#rows + 4 * stride, sums, sums);
     // |q − r|² = |q|² + |r|² − 2 q·r, and the product of q with the signs of r is step × (2 × sum − total).
-    const limit = radius * radius - length * length;
     const end = kernels.selectNear(
-      arrays,
+      this.#rows + stride,
       stride,
+      sums,
       selected,
       4 * step,
       -2 * step * total,
-      2 * deviations * length,
-      limit,
+      2 * deviations * this.#distance,
+      this.#limit(radius),
     );
     const positions: number[] = [];
-    for (let at = selected / FLOAT_BYTES; at < end / FLOAT_BYTES && floats[at]! < cluster.rows.length; at++)
-      positions.push(floats[at]! | 0);
+    for (let at = selected >> 2; at < end >> 2 && words[at]! < this.#rowCount; at++) positions.push(words[at]!);
     return positions;
+  }
+
+  #limit(radius: number): number {
+    return Math.fround(radius * radius - this.#distance * this.#distance);
+  }
+
+  /** Repeats the test of `nearPositions` for one row and a smaller radius. */
+  isNear(position: number, radius: number): boolean {
+    return this.#workspace.floats[((this.#rows + this.#stride) >> 2) + position]! <= this.#limit(radius);
+  }
+
+  /** Returns the number of a row in its segment. */
+  rowAt(position: number): number {
+    return this.#workspace.words[(this.#rows >> 2) + position]!;
   }
 
   distanceToCode(code: Uint8Array, scale: number): number {

@@ -25,9 +25,30 @@
         (local.set $odd (f32x4.add (local.get $odd) (f32x4.mul (local.get $d) (local.get $d))))
         (local.set $centroid (i32.add (local.get $centroid) (i32.const 64)))
         (br_if $elements (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 64))) (local.get $size))))
-      (f32.store (local.get $to) (call $total (f32x4.add (local.get $even) (local.get $odd))))
+      (local.set $d (f32x4.add (local.get $even) (local.get $odd)))
+      (local.set $d (f32x4.add (local.get $d) (i64x2.shr_u (local.get $d) (i32.const 32))))
+      (f32.store (local.get $to) (f32.add (f32x4.extract_lane 0 (local.get $d)) (f32x4.extract_lane 2 (local.get $d))))
       (local.set $to (i32.add (local.get $to) (i32.const 4)))
       (br_if $centroids (i32.lt_u (local.get $centroid) (local.get $end)))))
+
+  ;; Returns the position of the first least float from $from to $end, and overwrites the 16 bytes after them.
+  ;; No float may be negative, so that they compare like integers.
+  (func (export "positionOfLeast") (param $from i32) (param $end i32) (result i32)
+    (local $at i32) (local $mask i32) (local $least v128)
+    (v128.store (local.get $end) (local.tee $least (v128.const i64x2 -1 -1)))
+    (local.set $at (local.get $from))
+    (loop $values
+      (local.set $least (i32x4.min_u (local.get $least) (v128.load (local.get $at))))
+      (br_if $values (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 16))) (local.get $end))))
+    (local.set $least
+      (i32x4.min_u (local.get $least) (i8x16.shuffle 8 9 10 11 12 13 14 15 0 1 2 3 4 5 6 7 (local.get $least) (local.get $least))))
+    (local.set $least
+      (i32x4.min_u (local.get $least) (i8x16.shuffle 4 5 6 7 0 1 2 3 12 13 14 15 8 9 10 11 (local.get $least) (local.get $least))))
+    (local.set $at (i32.sub (local.get $from) (i32.const 16)))
+    (loop $find
+      (local.set $at (i32.add (local.get $at) (i32.const 16)))
+      (br_if $find (i32.eqz (local.tee $mask (i32x4.bitmask (i32x4.eq (local.get $least) (v128.load (local.get $at))))))))
+    (i32.add (i32.shr_u (i32.sub (local.get $at) (local.get $from)) (i32.const 2)) (i32.ctz (local.get $mask))))
 
   ;; Subtracts the centroid at $size from the vector. Returns the step for rounding the difference to integers that are
   ;; at most 15 in magnitude, and whose sum fits into 16 bits.
@@ -91,30 +112,35 @@
       (local.set $to (i32.add (local.get $to) (i32.const 32)))
       (br_if $groups (i32.lt_u (local.get $signs) (local.get $end)))))
 
-  ;; Selects the rows for which `length - factor * ($slope * sum + $base) - deviation * $spread` is at most $limit.
-  ;; From $at on, there are three arrays of $size bytes with the lengths, factors and deviations, and then the sums.
-  ;; Stores the positions of the rows as floats from $to on, and returns where they end.
+  ;; Replaces each row's length by `length - factor * ($slope * sum + $base) - deviation * $spread`, and selects the rows
+  ;; for which that is at most $limit. The arrays of lengths, factors and deviations start at $at, $size bytes apart.
+  ;; Stores the positions of the rows from $to on, and returns where they end. Up to three may be beyond the last row.
   (func (export "selectNear")
-    (param $at i32) (param $size i32) (param $to i32) (param $slope f32) (param $base f32) (param $spread f32) (param $limit f32)
+    (param $at i32) (param $size i32) (param $sums i32) (param $to i32)
+    (param $slope f32) (param $base f32) (param $spread f32) (param $limit f32)
     (result i32)
-    (local $end i32) (local $sums i32) (local $position i32) (local $mask i32) (local $v v128)
-    (local.set $end (i32.add (local.get $at) (local.get $size)))
-    (local.set $sums (i32.add (local.get $at) (i32.mul (local.get $size) (i32.const 3))))
+    (local $end i32) (local $position i32) (local $mask i32) (local $v v128) (local $slopes v128) (local $bases v128)
+    (local $spreads v128) (local $limits v128)
+    (local.set $end (i32.sub (i32.add (local.get $at) (local.get $size)) (i32.const 4)))
+    (local.set $slopes (f32x4.splat (local.get $slope)))
+    (local.set $bases (f32x4.splat (local.get $base)))
+    (local.set $spreads (f32x4.splat (local.get $spread)))
+    (local.set $limits (f32x4.splat (local.get $limit)))
     (loop $rows
       (local.set $v (f32x4.convert_i32x4_s (v128.load16x4_s (local.get $sums))))
-      (local.set $v (f32x4.add (f32x4.mul (local.get $v) (f32x4.splat (local.get $slope))) (f32x4.splat (local.get $base))))
+      (local.set $v (f32x4.add (f32x4.mul (local.get $v) (local.get $slopes)) (local.get $bases)))
       (local.set $v
         (f32x4.add
           (f32x4.mul (v128.load (i32.add (local.get $at) (local.get $size))) (local.get $v))
           (f32x4.mul
             (v128.load (i32.add (local.get $at) (i32.shl (local.get $size) (i32.const 1))))
-            (f32x4.splat (local.get $spread)))))
-      (local.set $mask
-        (i32x4.bitmask (f32x4.le (f32x4.sub (v128.load (local.get $at)) (local.get $v)) (f32x4.splat (local.get $limit)))))
+            (local.get $spreads))))
+      (v128.store (local.get $at) (local.tee $v (f32x4.sub (v128.load (local.get $at)) (local.get $v))))
+      (local.set $mask (i32x4.bitmask (f32x4.le (local.get $v) (local.get $limits))))
       (if (local.get $mask)
         (then
           (loop $bits
-            (f32.store (local.get $to) (f32.convert_i32_s (i32.add (local.get $position) (i32.ctz (local.get $mask)))))
+            (i32.store (local.get $to) (i32.add (local.get $position) (i32.ctz (local.get $mask))))
             (local.set $to (i32.add (local.get $to) (i32.const 4)))
             (br_if $bits (local.tee $mask (i32.and (local.get $mask) (i32.sub (local.get $mask) (i32.const 1))))))))
       (local.set $position (i32.add (local.get $position) (i32.const 4)))

@@ -1,5 +1,6 @@
 /** The vector index of one segment. Its chunks are read on demand, through the cache of the replicas. */
 
+import type { ChunkReader } from '../segments/chunk-reader.ts';
 import { CacheSlot } from '../segments/part-cache.ts';
 import { type Extent, readChunk, type SegmentAccess } from '../segments/segment-file.ts';
 import {
@@ -7,14 +8,12 @@ import {
   type CodeChunk,
   DIRECTORY,
   type Directory,
-  type Layout,
   readArrays,
-  SIGN_CHUNK,
-  type SignChunk,
+  readWords,
   type StoredVectorIndex,
 } from './index-format.ts';
 
-const SLOT_BYTES = 64;
+const SLOT_BYTES = 80;
 /** The approximate size of the array objects of a cached chunk. */
 const VIEW_BYTES = 800;
 
@@ -37,7 +36,8 @@ export class SegmentIndex {
   }
 
   directory(): Directory {
-    return this.#chunk(this.#slots.length - 1, DIRECTORY, this.stored.directory);
+    const number = this.#slots.length - 1;
+    return this.#cached(number) ?? this.#read(number, this.stored.directory, (reader) => readArrays(reader, DIRECTORY));
   }
 
   /** The directory, if it is cached. Reading it does not count as a use. */
@@ -45,21 +45,28 @@ export class SegmentIndex {
     return this.#slots[this.#slots.length - 1]!.value as Directory | undefined;
   }
 
-  signs(directory: Directory, cluster: number): SignChunk {
-    return this.#chunk(2 * cluster, SIGN_CHUNK, extentAt(directory, 2 * cluster));
+  /** Returns the stored words of a cluster's SIGN_CHUNK. */
+  signs(directory: Directory, cluster: number): Int32Array {
+    const number = 2 * cluster;
+    return this.#cached(number) ?? this.#read(number, extentAt(directory, number), readWords);
   }
 
   codes(directory: Directory, cluster: number): CodeChunk {
-    return this.#chunk(2 * cluster + 1, CODE_CHUNK, extentAt(directory, 2 * cluster + 1));
+    const number = 2 * cluster + 1;
+    return (
+      this.#cached(number) ??
+      this.#read(number, extentAt(directory, number), (reader) => readArrays(reader, CODE_CHUNK))
+    );
   }
 
-  #chunk<Chunk>(number: number, layout: Layout<Chunk>, extent: Extent): Chunk {
-    const { cache } = this.#access;
-    const slot = this.#slots[number] as CacheSlot<Chunk>;
-    const cached = cache.get(slot);
-    if (cached !== undefined) return cached;
-    const chunk = readArrays(readChunk(this.stored.file, extent, this.#access), layout);
-    return this.#isRetired ? chunk : cache.offer(slot, chunk, extent.length + VIEW_BYTES);
+  #cached<Chunk>(number: number): Chunk | undefined {
+    return this.#access.cache.get(this.#slots[number] as CacheSlot<Chunk>);
+  }
+
+  #read<Chunk>(number: number, extent: Extent, decode: (reader: ChunkReader) => Chunk): Chunk {
+    const chunk = decode(readChunk(this.stored.file, extent, this.#access));
+    if (!this.#isRetired) this.#access.cache.offer(this.#slots[number]!, chunk, extent.length + VIEW_BYTES);
+    return chunk;
   }
 
   /** Frees the cached chunks. Running searches can still read them from the file. */

@@ -1,0 +1,35 @@
+/** The server's side of a `search` frame. It is cancelled like a query, but has one response and makes no reads. */
+
+import { unpackFailure } from './failure.ts';
+import type { QueryHost } from './hosted-query.ts';
+import type { Frame } from './link.ts';
+
+export function requestSearch(
+  host: QueryHost,
+  body: readonly Uint8Array[],
+  checkInterrupted: () => void,
+): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const request = {
+      kind: 'search' as const,
+      body,
+      openCalls: new Set<number>(),
+      isOver: false,
+      mayStartAgain: false,
+      checkInterrupted,
+      receive: (response: Frame): void => {
+        request.isOver = true;
+        if (response.kind === 'done') resolve(response.body);
+        else reject(unpackFailure(response.body));
+      },
+      end: (error: unknown): void => {
+        request.isOver = true;
+        reject(error);
+      },
+      startAgain: (): void => {
+        throw new Error('only the process that holds a vector index can search it');
+      },
+    };
+    host.start(request);
+  });
+}
