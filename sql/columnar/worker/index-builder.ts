@@ -32,8 +32,7 @@ export class IndexBuilder {
       await yieldNow(this.#env.timers);
       this.#queue.delete(replica);
       try {
-        const steps = replica.table.vectorIndexes.nextBuild();
-        while (steps !== undefined && this.#runSlice(steps)) await yieldNow(this.#env.timers);
+        await this.#buildNext(replica);
         this.#memory.balance(replica);
       } catch (error) {
         reportIfBug(error);
@@ -43,6 +42,19 @@ export class IndexBuilder {
       this.check(replica);
     }
     this.running = undefined;
+  }
+
+  async #buildNext(replica: Replica): Promise<void> {
+    const reserve = (bytes: number): void => {
+      replica.indexBuildBytes = bytes;
+      this.#memory.measure(replica);
+    };
+    const steps = replica.table.vectorIndexes.nextBuild()?.(reserve);
+    try {
+      while (steps !== undefined && this.#runSlice(steps)) await yieldNow(this.#env.timers);
+    } finally {
+      reserve(0);
+    }
   }
 
   /** Returns whether steps are left. */

@@ -33,21 +33,31 @@ interface Usage extends ResidentMemory {
   readonly unwritten: number;
   /** Segments that have no disk, or whose disk is failing. */
   readonly stranded: number;
+  /** The build of a vector index, which takes its memory from the cache. */
+  readonly building: number;
 }
 
-const NO_USAGE: Usage = { buffers: 0, history: 0, dictionaries: 0, footers: 0, unwritten: 0, stranded: 0 };
+const NO_USAGE: Usage = { buffers: 0, history: 0, dictionaries: 0, footers: 0, unwritten: 0, stranded: 0, building: 0 };
 const KINDS = Object.keys(NO_USAGE) as readonly (keyof Usage)[];
 
 function sumOf(usage: Usage): number {
   return KINDS.reduce((sum, kind) => sum + usage[kind], 0);
 }
 
-function usageOf({ table, files, fileBytes }: Replica): Usage {
+function usageOf({ table, files, fileBytes, indexBuildBytes }: Replica): Usage {
   const inMemory = files?.unwrittenBytes ?? fileBytes;
   const isWriting = files !== undefined && files.failure === undefined;
   const { buffers, history, dictionaries, footers } = table.memory;
   const unwritten = isWriting ? inMemory : 0;
-  return { buffers, history, dictionaries, footers, unwritten, stranded: inMemory - unwritten };
+  return {
+    buffers,
+    history,
+    dictionaries,
+    footers,
+    unwritten,
+    stranded: inMemory - unwritten,
+    building: indexBuildBytes,
+  };
 }
 
 export class ReplicaMemory {

@@ -44,6 +44,8 @@ export class Replica implements TableStorage {
   readonly #segmentFiles = new Set<SegmentFile>();
   /** The total size of the replica's files, wherever they are. */
   fileBytes = 0;
+  /** The memory of the vector index that is being built. */
+  indexBuildBytes = 0;
   /** The reason why the replica has to be rebuilt. The server learns it from the next acknowledgement. */
   failure: string | undefined;
   isClosed = false;

@@ -1,9 +1,10 @@
 /**
  * Builds the vector index of one segment. The estimate from sign bits and its error are those of RaBitQ (Gao and Long,
- * 2024). A build holds the decoded column, and about as much again for the sample, the codes and the file.
+ * 2024).
  */
 
 import { assert, type Steps } from '../../../../base/index.ts';
+import { FLOAT_BYTES } from '../../../../engine/index.ts';
 import { type ColumnPart, NO_TEXT } from '../column.ts';
 import { KeyList, mixed } from '../row-keys.ts';
 import { ChunkWriter, type Extent } from '../segments/segment-file.ts';
@@ -38,6 +39,27 @@ export function vectorsOf(part: ColumnPart | undefined, missing: Uint8Array | nu
     const code = codes[row]!;
     return code === NO_TEXT ? null : new Uint8Array(buffer, byteOffset + ends[code]!, ends[code + 1]! - ends[code]!);
   };
+}
+
+/** The numbers that a build keeps for each row, and those of them that it writes to the file. */
+const ROW_BYTES = 40;
+const STORED_ROW_BYTES = 24;
+/** A file is written into an array of up to twice its size, and then copied. */
+const FILE_COPIES = 3;
+const ARRAY_OBJECT_BYTES = 200;
+
+/** Estimates the memory of a build: the decoded vectors and keys, the sample, the codes and the file. */
+export function buildBytesOf({ metric, dimension }: IndexedColumn, keys: KeyList): number {
+  const { width } = new IndexSpace(metric, dimension);
+  const rows = keys.length;
+  const keyBytes = keys.ends[rows]!;
+  const sampleBytes = sampleSize(rows) * (width * FLOAT_BYTES + ARRAY_OBJECT_BYTES);
+  const fileBytes = rows * (width + width / 8 + STORED_ROW_BYTES) + keyBytes;
+  return rows * (dimension * FLOAT_BYTES + width + ROW_BYTES) + keyBytes + sampleBytes + FILE_COPIES * fileBytes;
+}
+
+function sampleSize(rows: number): number {
+  return SAMPLE_PER_CLUSTER * Math.ceil(Math.min(Math.sqrt(rows), rows / MIN_CLUSTER_ROWS));
 }
 
 export function* buildIndex(indexed: IndexedColumn, vectorAt: VectorAt, keys: KeyList): Steps<StoredVectorIndex> {
@@ -84,7 +106,7 @@ export function* buildIndex(indexed: IndexedColumn, vectorAt: VectorAt, keys: Ke
 }
 
 function* chooseCentroids(space: IndexSpace, vectorAt: VectorAt, rows: number): Steps<Float32Array> {
-  const wanted = SAMPLE_PER_CLUSTER * Math.ceil(Math.min(Math.sqrt(rows), rows / MIN_CLUSTER_ROWS));
+  const wanted = sampleSize(rows);
   const sample: Float32Array[] = [];
   for (let i = 1; i <= wanted; i++) {
     const vector = vectorAt((mixed(i) >>> 0) % rows);

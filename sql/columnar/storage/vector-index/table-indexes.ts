@@ -10,7 +10,7 @@ import {
 } from '../../../../engine/index.ts';
 import type { TableStorage } from '../saved-table.ts';
 import type { Segment } from '../segments/segment.ts';
-import { buildIndex, vectorsOf } from './build-index.ts';
+import { buildBytesOf, buildIndex, vectorsOf } from './build-index.ts';
 import { type IndexedColumn, isSameIndex, type StoredVectorIndex, VECTOR_INDEX_FORMAT } from './index-format.ts';
 import { SegmentIndex } from './segment-index.ts';
 
@@ -32,6 +32,9 @@ interface WantedIndex {
   readonly column: ColumnInfo;
   readonly indexed: IndexedColumn;
 }
+
+/** The steps pass the memory that they need to `reserve` before they allocate it. They throw SegmentDamaged. */
+export type IndexBuild = (reserve: (bytes: number) => void) => Steps<void>;
 
 export class TableIndexes {
   readonly #storage: TableStorage;
@@ -102,17 +105,20 @@ export class TableIndexes {
     return this.#wanted.map((wanted) => ({ id: wanted.id, covers: (segment) => this.#has(segment, wanted) }));
   }
 
-  /** Returns the steps that build one missing index, if there is any. They throw SegmentDamaged. */
-  nextBuild(): Steps<void> | undefined {
+  /** Returns the build of one missing index, if there is any. */
+  nextBuild(): IndexBuild | undefined {
     for (const wanted of this.#wanted) {
-      for (const segment of this.#segments.keys()) if (!this.#has(segment, wanted)) return this.#build(segment, wanted);
+      for (const segment of this.#segments.keys())
+        if (!this.#has(segment, wanted)) return (reserve) => this.#build(segment, wanted, reserve);
     }
     return undefined;
   }
 
   /** The build is abandoned if its segment is merged, or its index is dropped, between two steps. */
-  *#build(segment: Segment, { column, indexed }: WantedIndex): Steps<void> {
-    const steps = buildIndex(indexed, vectorsOf(segment.readOnce(column.id), originVector(column)), segment.keys());
+  *#build(segment: Segment, { column, indexed }: WantedIndex, reserve: (bytes: number) => void): Steps<void> {
+    const keys = segment.keys();
+    reserve(buildBytesOf(indexed, keys));
+    const steps = buildIndex(indexed, vectorsOf(segment.readOnce(column.id), originVector(column)), keys);
     while (this.#segments.has(segment) && this.#isWanted(indexed)) {
       const { done, value } = steps.next();
       if (done === true) {
