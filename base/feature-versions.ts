@@ -74,6 +74,8 @@ export const FEATURES = {
   vectors: 24,
   /** Indexes that span all partitions of a table, and online schema changes of partitioned tables. */
   'global-indexes': 24,
+  /** A VECTOR column records whether it returns text or packed floats. */
+  'vector-formats': 25,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -304,8 +304,12 @@ export {
   declaredType,
   type FieldType,
   isBitString,
+  isTextVector,
   type TypeClass,
   type TypeName,
+  type VectorFormat,
+  type VectorInfo,
+  withVectorFormat,
 } from './types/field-type.ts';
 export {
   asNullable,

@@ -252,6 +252,12 @@ export class AlterTableParser extends DefinitionParser {
     const column = this.identifier();
     if (this.acceptAll('DROP', 'DEFAULT')) return { kind: 'drop-default', column };
     this.expect('SET');
+    if (this.acceptAll('VECTOR', 'FORMAT'))
+      return {
+        kind: 'set-vector-format',
+        column,
+        format: this.expectOneOf('TEXT', 'BINARY') === 'TEXT' ? 'text' : 'binary',
+      };
     if (!this.accept('DEFAULT')) return { kind: 'set-column-visibility', column, visible: this.#visibility() };
     const { value, parenthesised } = this.defaultValue();
     return { kind: 'set-default', column, value, parenthesised };

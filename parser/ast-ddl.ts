@@ -320,6 +320,7 @@ export type AlterTableAction =
     }
   | { readonly kind: 'drop-default'; readonly column: Identifier }
   | { readonly kind: 'set-column-visibility'; readonly column: Identifier; readonly visible: boolean }
+  | { readonly kind: 'set-vector-format'; readonly column: Identifier; readonly format: 'text' | 'binary' }
   | { readonly kind: 'set-index-visibility'; readonly index: Identifier; readonly visible: boolean }
   | {
       readonly kind: 'set-constraint-enforcement';

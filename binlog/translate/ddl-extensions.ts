@@ -50,6 +50,7 @@ function isExtensionAction(action: AlterTableAction): boolean {
     case 'set-tiflash-replica':
     case 'partition-placement':
     case 'remove-ttl':
+    case 'set-vector-format':
     case 'other':
       return true;
     case 'options':

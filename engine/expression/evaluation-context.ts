@@ -6,7 +6,7 @@
 import type { TemporaryFile } from '../../base/index.ts';
 import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
 import type { Datum } from '../types/datum.ts';
-import type { FieldType } from '../types/field-type.ts';
+import type { FieldType, VectorFormat, VectorInfo } from '../types/field-type.ts';
 import type { GtidSet } from '../types/gtid-set.ts';
 import type { TimeZone } from '../types/time-zone.ts';
 import type { HostCodecs } from './host-codecs.ts';
@@ -95,6 +95,8 @@ export interface SessionFunctions {
   rowCount(): number;
   /** Returns whether the statement's list of warnings lacks this one and has room for it. */
   isNewWarning?(warning: SqlWarning): boolean;
+  /** While a write runs, this collects the form of its first value for each VECTOR column whose format is undecided. */
+  firstVectorFormats?: Map<VectorInfo, VectorFormat> | undefined;
   foundRows(): number;
   version(): string;
   userVariable(name: string): TypedValue;

@@ -4,7 +4,7 @@
  */
 
 import { vectorType } from '../embedding/vector-value.ts';
-import type { FieldType, TypeName } from '../types/field-type.ts';
+import { type FieldType, type TypeName, withVectorFormat } from '../types/field-type.ts';
 import { resolveCast } from './cast/explicit-cast.ts';
 import { castNode, castTo, castToText } from './cast/implicit-cast.ts';
 import { castToVector } from './cast/vector-cast.ts';
@@ -57,10 +57,12 @@ function aggregateNonStrings(types: readonly FieldType[]): FieldType | undefined
   if (types.every((type) => isNumeric(type.class))) return aggregateNumbers(types);
   if (types.every((type) => isTemporal(type.class))) return aggregateTemporals(types);
   if (types.every((type) => type.class === 'json')) return first;
-  if (types.some((type) => type.vector !== undefined))
-    return vectorType(
+  if (types.some((type) => type.vector !== undefined)) {
+    const type = vectorType(
       types.map(({ vector }) => vector?.dimension).reduce((one, other) => (one === other ? one : undefined)),
     );
+    return types.some(({ vector }) => vector?.format === 'binary') ? withVectorFormat(type, 'binary') : type;
+  }
   if (types.every((type) => type.geometry !== undefined)) {
     const isOneKind = types.every((type) => type.geometry?.kind === first.geometry?.kind);
     return { ...first, geometry: { kind: (isOneKind && first.geometry?.kind) || 'geometry' } };

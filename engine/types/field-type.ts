@@ -77,7 +77,7 @@ export interface FieldType {
   /** For a spatial type, the geometry type and the required SRID, if any. */
   readonly geometry?: { readonly kind: string; readonly srid?: number | undefined } | undefined;
   /** Marks a VECTOR, which is a LONGBLOB of packed floats. Without a dimension, it has any number of them. */
-  readonly vector?: { readonly dimension?: number | undefined } | undefined;
+  readonly vector?: VectorInfo | undefined;
   /** Marks a BIT value that is displayed as a number, as IFNULL and similar functions return it. */
   readonly inDigits?: true | undefined;
 }
@@ -85,6 +85,24 @@ export interface FieldType {
 /** Returns whether values of this type are BIT values that convert to strings as raw bytes. */
 export function isBitString(type: FieldType): boolean {
   return type.name === 'bit' && type.inDigits !== true;
+}
+
+export type VectorFormat = 'text' | 'binary';
+
+export interface VectorInfo {
+  readonly dimension?: number | undefined;
+  /** How the MySQL protocol returns values, which is as text unless it is 'binary'. The first write decides it for a column. */
+  readonly format?: VectorFormat | 'undecided' | undefined;
+}
+
+/** Returns whether the type is a vector that the MySQL protocol returns as text. */
+export function isTextVector({ vector }: FieldType): boolean {
+  return vector !== undefined && vector.format !== 'binary';
+}
+
+/** Returns a type that is not a vector unchanged. */
+export function withVectorFormat(type: FieldType, format: VectorInfo['format']): FieldType {
+  return type.vector === undefined ? type : { ...type, vector: { ...type.vector, format } };
 }
 
 /** Returns the name of the type in SQL, which differs from `name` for the types that are stored as a LONGBLOB. */

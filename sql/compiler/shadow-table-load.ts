@@ -19,6 +19,7 @@ import {
 import type { LoadData } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { loadIndexes } from '../execution/ddl/index-load.ts';
+import { decidingVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
 import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
@@ -75,11 +76,17 @@ export async function loadThroughShadowTable(
       filledFrom: table.id,
     };
     try {
-      await catalog.hiddenTables.fill(full, async (publish) => {
-        await takeOverCounter(catalog, table, full);
-        await fillHiddenTable(load, database, full, fill);
-        await replace(load, database, table, full, publish);
-      });
+      await decidingVectorFormats(
+        context,
+        [{ database, table }],
+        () => catalog,
+        () =>
+          catalog.hiddenTables.fill(full, async (publish) => {
+            await takeOverCounter(catalog, table, full);
+            await fillHiddenTable(load, database, full, fill);
+            await replace(load, database, table, full, publish);
+          }),
+      );
     } finally {
       forgetIds(catalog, table);
     }

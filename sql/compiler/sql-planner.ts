@@ -23,6 +23,7 @@ import {
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumns } from '../columnar/engine-choice.ts';
 import { showCreateView, showDatabaseWithPolicy, showTableWithPolicy } from '../execution/ddl/show-create.ts';
+import { decidingVectorFormats, hasUndecidedFormat } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { explainedText } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
@@ -190,6 +191,13 @@ export class SqlPlanner implements StatementPlanner {
     targets: readonly WrittenTable[],
     readsSnapshot = false,
   ): ExecutablePlan {
+    const execute: ExecutablePlan['execute'] = (statement) =>
+      decidingVectorFormats(
+        statement,
+        targets,
+        (table) => this.#catalogOf(table),
+        () => plan.execute(statement),
+      );
     return new GuardedWrite({
       locksReads: readsSnapshot ? 'above-read-committed' : 'always',
       catalog: this.catalog,
@@ -201,7 +209,7 @@ export class SqlPlanner implements StatementPlanner {
       needs: context.environment.needs,
       namedTables: context.namedTables,
       lockingReads: context.lockingReads,
-      plan,
+      plan: targets.some(hasUndecidedFormat) ? { readsWholeTable: plan.readsWholeTable, execute } : plan,
     });
   }
 

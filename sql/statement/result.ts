@@ -1,6 +1,6 @@
 /** The result metadata of a statement: the columns of its result set, or the counts of its OK packet. */
 
-import type { FieldType, TypedValue } from '../../engine/index.ts';
+import { type FieldType, type TypedValue, withVectorFormat } from '../../engine/index.ts';
 
 /** One result column as the protocol describes it (Protocol::ColumnDefinition41). */
 export interface ResultColumn {
@@ -25,8 +25,10 @@ export interface OkResult {
   readonly info: string;
 }
 
-/** Describes vectors as the BLOBs that hold them, if `format`, the value of shoal_vector_format, asks for that. */
+/** Applies `format`, the value of shoal_vector_format. BINARY describes vectors as the BLOBs that hold them. */
 export function inVectorFormat(columns: readonly ResultColumn[], format: TypedValue): readonly ResultColumn[] {
+  if (format.value === 'TEXT')
+    return columns.map((column) => ({ ...column, type: withVectorFormat(column.type, 'text') }));
   if (format.value !== 'BINARY') return columns;
   return columns.map((column) => ({ ...column, type: { ...column.type, vector: undefined } }));
 }

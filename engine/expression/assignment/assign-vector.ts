@@ -1,7 +1,7 @@
 /** Assignment to VECTOR columns. */
 
 import { SqlError, type SqlWarning } from '../../errors/sql-error.ts';
-import type { FieldType } from '../../types/field-type.ts';
+import type { FieldType, VectorFormat, VectorInfo } from '../../types/field-type.ts';
 import { vectorConverter, wasPacked } from '../cast/vector-cast.ts';
 import type { Assignment, Site } from './site.ts';
 
@@ -11,10 +11,19 @@ const PACKED_FLOATS_NOTE: SqlWarning = {
   message: 'A VECTOR column was given packed floats; to read them back as bytes, SET shoal_vector_format = BINARY',
 };
 
-function notePackedFloats(context: Site['context']): void {
+function notePackedFloats(context: Site['context'], columnFormat: VectorInfo['format']): void {
   const { session } = context;
   if (session.isNewWarning?.(PACKED_FLOATS_NOTE) !== true) return;
-  if (session.systemVariable('session', 'shoal_vector_format').value !== 'BINARY') context.warn(PACKED_FLOATS_NOTE);
+  const setting = session.systemVariable('session', 'shoal_vector_format').value;
+  if (setting === 'TEXT' || (setting === 'AUTO' && columnFormat !== 'binary')) context.warn(PACKED_FLOATS_NOTE);
+}
+
+/** Returns the format that a column has after it was given a value in the form `given`. */
+function formatAfter({ session }: Site['context'], column: VectorInfo, given: VectorFormat): VectorInfo['format'] {
+  const first = session.firstVectorFormats;
+  if (column.format !== 'undecided' || first === undefined) return column.format;
+  if (!first.has(column)) first.set(column, given);
+  return first.get(column);
 }
 
 export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: boolean): Assignment {
@@ -22,7 +31,10 @@ export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: 
   return (value, { context, column, row }) => {
     try {
       const vector = convert(value);
-      if (notesPackedFloats && from.vector === undefined && wasPacked(value, vector)) notePackedFloats(context);
+      if (!notesPackedFloats) return vector;
+      const isPacked = from.vector === undefined && wasPacked(value, vector);
+      const format = formatAfter(context, to.vector!, isPacked || from.vector?.format === 'binary' ? 'binary' : 'text');
+      if (isPacked) notePackedFloats(context, format);
       return vector;
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;

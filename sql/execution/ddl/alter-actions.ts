@@ -15,6 +15,7 @@ import {
   findCollation,
   type IndexInfo,
   sqlErrors,
+  withVectorFormat,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
@@ -178,6 +179,14 @@ function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterT
     case 'drop-default':
       draft.replace({ ...columnByCurrentName(draft, action.column.name), default: { kind: 'none', dropped: true } });
       return undefined;
+    case 'set-vector-format': {
+      const column = columnByCurrentName(draft, action.column.name);
+      if (column.type.vector === undefined) throw sqlErrors.wrongFieldSpec(column.name);
+      if (context.knowsVectorFormats === false)
+        throw sqlErrors.notSupportedYet('VECTOR FORMAT before the upgrade of the cluster is complete');
+      draft.replace({ ...column, type: withVectorFormat(column.type, action.format) });
+      return undefined;
+    }
     case 'set-column-visibility':
       draft.replace({ ...columnByCurrentName(draft, action.column.name), invisible: !action.visible });
       return undefined;
@@ -209,7 +218,8 @@ function redefineColumn(
   const defined = inPrimary ? asKeyColumn(built.column) : built.column;
   // If the storage format changes, all rows are rewritten with the value, so no origin default is needed.
   const originDefault = sameStoredFormat(old.type, defined.type) ? old.originDefault : undefined;
-  const column = { ...defined, originDefault };
+  const type = old.type.vector === undefined ? defined.type : withVectorFormat(defined.type, old.type.vector.format);
+  const column = { ...defined, type, originDefault };
   for (const { info, parts } of draft.indexes) {
     const part = parts.find((candidate) => candidate.columnId === old.id);
     if (part !== undefined && info.kind === 'btree') checkKeyColumn(column, part.prefixLength >= 0);

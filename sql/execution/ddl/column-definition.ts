@@ -15,6 +15,7 @@ import {
   spatialErrors,
   sqlErrors,
   timestampToUtc,
+  withVectorFormat,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type * as ddl from '../../../parser/index.ts';
@@ -82,7 +83,10 @@ export function buildColumn(
     tolerate,
   );
   const plain = nullability(definition, given, primaryKey !== undefined || autoIncrement);
-  const type = withSrid(definition, plain);
+  const type = withVectorFormat(
+    withSrid(definition, plain),
+    context.knowsVectorFormats === false ? undefined : 'undecided',
+  );
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
   if (generated !== undefined) checkGeneratedOptions(definition);
   const onUpdate = optionOf(definition, 'on-update-now');

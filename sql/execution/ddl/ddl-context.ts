@@ -44,6 +44,7 @@ export interface DdlContext {
   readonly knowsTtl?: boolean;
   /** False while some member of the cluster does not support vectors. */
   readonly knowsVectors?: boolean;
+  readonly knowsVectorFormats?: boolean;
   /** Whether indexes can be global and partitioned tables change online. It requires support on every gateway. */
   readonly knowsGlobalIndexes?: boolean;
   /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */

@@ -54,6 +54,7 @@ export async function executeDdl(
     knowsGlobalIndexes: await features.isActive('global-indexes'),
     knowsTtl: await features.isActive('row-expiry'),
     knowsVectors: await features.isActive('vectors'),
+    knowsVectorFormats: await features.isActive('vector-formats'),
   };
   const before = targetOf(statement, context, 'before');
   const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);

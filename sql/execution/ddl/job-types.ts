@@ -49,6 +49,7 @@ const ACTIONS: Readonly<Partial<Record<AlterTableAction['kind'], string>>> = {
   'modify-column': 'modify column',
   'change-column': 'modify column',
   'rename-column': 'modify column',
+  'set-vector-format': 'modify column',
   'rename-index': 'rename index',
   'rename-table': 'rename table',
   'set-default': 'set default value',

@@ -7,6 +7,7 @@ import {
   fieldTypes,
   generatesIds,
   implicitDefault,
+  withVectorFormat,
 } from '../../../engine/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
@@ -20,9 +21,13 @@ import { forbidsLiteralDefault } from './column-definition.ts';
 export function withSource(
   environment: Pick<PlanEnvironment, 'catalog' | 'past'>,
   defined: ColumnInfo,
-  { origin }: OutputColumn,
+  { origin, column: selected }: OutputColumn,
 ): ColumnInfo {
-  const column = { ...defined, namesCollation: undefined };
+  const column = {
+    ...defined,
+    type: withVectorFormat(defined.type, selected.type.vector?.format),
+    namesCollation: undefined,
+  };
   const table = origin && tableOfOrigin(environment, origin);
   const source = table?.columns.find(({ name }) => name === origin?.column);
   if (source === undefined || generatesIds(source)) return { ...column, default: zeroDefault(column.type) };

@@ -70,7 +70,7 @@ function columnsOf(table: TableInfo): unknown {
       type.collation.name,
       type.elements,
       type.geometry,
-      type.vector,
+      type.vector && [type.vector.dimension],
     ],
   ]);
 }

@@ -566,7 +566,7 @@ shoal_copied_rows|s|bool|OFF
 shoal_coprocessor|b|enum|AUTO|AUTO,OFF,ON
 shoal_disabled_optimizer_rules|b|set||${OPTIMIZER_RULES.join(',')}
 shoal_strict_compatibility|b|bool|OFF
-shoal_vector_format|b|enum|TEXT|TEXT,BINARY
+shoal_vector_format|b|enum|AUTO|TEXT,BINARY,AUTO
 shoal_vector_search_effort|b|int|100|1|10000
 shoal_verify_plans|b|bool|OFF
 show_create_table_skip_secondary_engine|s|bool|OFF

@@ -3,7 +3,7 @@
  * replica execute, and which changes nothing on MySQL.
  */
 
-import type { TableInfo } from '../../../../engine/index.ts';
+import type { TableInfo, VectorFormat } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { quoteIdentifier, quoteQualified, quoteStringFor } from '../../../../parser/index.ts';
 import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
@@ -23,6 +23,15 @@ export function replicasText(count: number): string {
   return ` /*T! , SET TIFLASH REPLICA ${count} */`;
 }
 
+export function vectorFormatAction(column: string, format: VectorFormat): string {
+  return `ALTER COLUMN ${quoteIdentifier(column)} SET VECTOR FORMAT ${format.toUpperCase()}`;
+}
+
+/** A name that would end the comment cannot be logged, so a replica returns text for its column. */
+export function vectorFormatText(column: string, format: VectorFormat): string {
+  return column.includes('*/') ? '' : ` /*T![vector_format] , ${vectorFormatAction(column, format)} */`;
+}
+
 function policyText(name: string | undefined, partition?: string): string {
   const subject = partition === undefined ? '' : `, PARTITION ${quoteIdentifier(partition)} `;
   return ` /*T![placement] ${subject}PLACEMENT POLICY=${name === undefined ? 'DEFAULT' : quoteIdentifier(name)} */`;
@@ -37,6 +46,9 @@ export function extensionsOf(table: TableInfo): string {
     placementText(policyOf(table)),
     ttlText(table),
     replicas === 0 ? '' : replicasText(replicas),
+    ...table.columns.map(({ name, type }) =>
+      type.vector?.format === 'binary' ? vectorFormatText(name, 'binary') : '',
+    ),
     ...placed.map((partition) => policyText(policyOf(partition), partition.name)),
   ].join('');
 }
@@ -53,6 +65,7 @@ export function changedExtensions(actions: readonly ddl.AlterTableAction[], tabl
     }),
     actions.some(changesTtl) ? ttlText(table) || ' /*T![ttl] , REMOVE TTL */' : '',
     ...actions.map((action) => {
+      if (action.kind === 'set-vector-format') return vectorFormatText(action.column.name, action.format);
       if (action.kind === 'partition-placement') return policyText(action.policy.name, action.partition.name);
       return action.kind === 'set-tiflash-replica' ? replicasText(action.count) : '';
     }),

@@ -35,6 +35,7 @@ const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
   'set-tiflash-replica',
   'partition-placement',
   'remove-ttl',
+  'set-vector-format',
   'validation',
   'other',
 ]);
@@ -203,6 +204,7 @@ function fitsOneTransaction(table: TableInfo): boolean {
     table.shardRowIdBits === undefined &&
     table.preSplitRegions === undefined &&
     !table.columns.some(hasZonedDefault) &&
+    !table.columns.some(({ type }) => type.vector?.format === 'binary') &&
     !Object.keys(table.options).some(isShownOption)
   );
 }

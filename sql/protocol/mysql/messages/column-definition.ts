@@ -1,6 +1,6 @@
 /** Encodes result columns as Protocol::ColumnDefinition41. `encoded-columns.ts` caches the result per column array. */
 
-import { type FieldType, fieldTypes, type TypeName } from '../../../../engine/index.ts';
+import { type FieldType, fieldTypes, isTextVector, type TypeName } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import { BINARY_COLLATION_ID, ColumnFlag, WireType } from '../wire/constants.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
@@ -172,7 +172,7 @@ function writeName(out: PacketBuffer, name: string, results: ResultCharset | und
  * no conversion, it is described as text, as in MySQL, so that drivers decode it.
  */
 function describedType({ type, meantAs }: ResultColumn, results: ResultCharset | undefined): FieldType {
-  if (type.vector !== undefined) return { ...fieldTypes.longtext(), nullable: type.nullable };
+  if (isTextVector(type)) return { ...fieldTypes.longtext(), nullable: type.nullable };
   return meantAs !== undefined && (results === undefined || results.name === meantAs.charset.name) ? meantAs : type;
 }
 

@@ -8,6 +8,7 @@ import {
   type Datum,
   type FieldType,
   isBitString,
+  isTextVector,
   replaceUnmappedCodes,
   timeText,
   vectorText,
@@ -22,7 +23,7 @@ export type ValueWriter = (out: PacketBuffer, value: NonNullable<Datum>) => void
 
 /** The encoder for one column: the results' character set, or the column's own where results are not converted. */
 export function textEncoderOf(type: FieldType, results: ResultCharset | undefined): TextEncoder {
-  if (type.class === 'json' || type.vector !== undefined) return results?.encode;
+  if (type.class === 'json' || isTextVector(type)) return results?.encode;
   if (!isCharacterString(type)) return undefined;
   if (results === undefined || results.name === 'binary') return encoderOf(type.charset);
   if (!type.charset.hasOwnCodes || type.charset.name === results.name) return results.encode;
@@ -75,7 +76,7 @@ export function textWriter(type: FieldType, encoder: TextEncoder): ValueWriter {
     case 'string':
       return stringWriter(encoder);
     case 'bytes':
-      if (type.vector !== undefined) return mappedWriter(encoder, (value) => vectorText(value as Uint8Array));
+      if (isTextVector(type)) return mappedWriter(encoder, (value) => vectorText(value as Uint8Array));
       return (out, value) => out.lenencBytes(value as Uint8Array);
     case 'datetime':
       return (out, value) => out.lenencAscii(dateTimeText(value, type));

@@ -1,0 +1,90 @@
+/**
+ * A new VECTOR column returns the form, text or packed floats, of the first value that is written to it. The write stores
+ * that format in the table's definition before it completes, so no session can read the value in the other form. This
+ * schema change affects no row, and therefore waits for no transaction.
+ */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import { type TableInfo, type VectorFormat, type VectorInfo, withVectorFormat } from '../../../engine/index.ts';
+import { quoteQualified } from '../../../parser/index.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { JobRecorder } from '../../schema/catalog/job-recorder.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import type { WrittenTable } from '../../schema/table/row-changer.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+import { extensionStatements, vectorFormatAction, vectorFormatText } from './compatibility/logged-extensions.ts';
+import { settingsOf } from './statement-job.ts';
+
+export function hasUndecidedFormat({ table }: WrittenTable): boolean {
+  return table.columns.some(({ type }) => type.vector?.format === 'undecided');
+}
+
+/** Runs a write that holds the metadata locks of `targets`, and then stores the formats that its values have decided. */
+export async function decidingVectorFormats<T>(
+  statement: StatementContext,
+  targets: readonly WrittenTable[],
+  catalogOf: (table: TableInfo) => Catalog,
+  write: () => ValueOrPromise<T>,
+): Promise<T> {
+  const { session } = statement.evaluation;
+  const outer = session.firstVectorFormats;
+  const formats = new Map<VectorInfo, VectorFormat>();
+  session.firstVectorFormats = formats;
+  try {
+    const result = await write();
+    for (const target of targets) {
+      for (const { name, type } of target.table.columns) {
+        const format = type.vector && formats.get(type.vector);
+        if (format !== undefined)
+          await storeFormat(statement, catalogOf(target.table), { ...target, column: name, format });
+      }
+    }
+    return result;
+  } finally {
+    session.firstVectorFormats = outer;
+  }
+}
+
+interface Decision extends WrittenTable {
+  readonly column: string;
+  readonly format: VectorFormat;
+}
+
+async function storeFormat(statement: StatementContext, catalog: Catalog, decision: Decision): Promise<void> {
+  const { database, column, format } = decision;
+  const job = isTemporaryTable(decision.table) ? undefined : jobOf(statement, catalog, decision);
+  const isPostponed = await catalog.change((schema) => {
+    const table = schema.table(database, decision.table.name);
+    const old = table?.columns.find(({ name }) => name === column);
+    if (table === undefined || old?.type.vector?.format !== 'undecided') return false;
+    // An online schema change owns the definition, and may be waiting for this transaction.
+    if (table.job !== undefined) return true;
+    const columns = table.columns.with(old.offset, { ...old, type: withVectorFormat(old.type, format) });
+    schema.putTable(schema.databases().get(database)!.info, { ...table, columns });
+    // A replica returns text without being told.
+    const clause = format === 'binary' ? vectorFormatText(column, format) : '';
+    job?.logAs({ statements: extensionStatements({ database, name: table.name }, table, clause), sqlMode: '' });
+    return false;
+  }, job);
+  if (!isPostponed || format === 'text') return;
+  const message = `Column '${column}' returns text until it is written after the running ALTER TABLE has ended`;
+  statement.warn({ level: 'Warning', errno: 1105, message });
+}
+
+function jobOf(
+  statement: StatementContext,
+  catalog: Catalog,
+  { database, table, column, format }: Decision,
+): JobRecorder {
+  const { statementMicros, session } = statement.evaluation;
+  const settings = settingsOf((name) => statement.variable(name).value, database, statementMicros);
+  return new JobRecorder({
+    type: 'modify column',
+    query: `ALTER TABLE ${quoteQualified(database, table.name)} ${vectorFormatAction(column, format)}`,
+    // A GTID that the client has chosen belongs to its own transaction.
+    session: { ...settings, character_set_client: 'utf8mb4', gtid_next: 'AUTOMATIC' },
+    createMs: catalog.clock.nowMs(),
+    owner: catalog.gatewayId,
+    connectionId: session.connectionId(),
+  });
+}
