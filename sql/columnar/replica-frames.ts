@@ -63,6 +63,8 @@ export function resolveAll(
 }
 
 const HEADER_BYTES = 32;
+/** The id and the three row counts of a vector index. */
+const INDEX_BYTES = 32;
 
 /** The memory and disk usage of a replica. */
 export interface ReplicaSize {
@@ -87,24 +89,36 @@ export interface ReplicaAck {
 
 export function encodeReplicaAck(ack: ReplicaAck): Buffer {
   const { bytes, resumedTs = NO_TS, size = NO_SIZE, vectorIndexes = [], failure = '' } = ack;
-  const indexes = vectorIndexes.length === 0 ? '' : JSON.stringify(vectorIndexes);
-  const answer = Buffer.allocUnsafe(HEADER_BYTES);
+  const failureAt = HEADER_BYTES + INDEX_BYTES * vectorIndexes.length;
+  const answer = Buffer.allocUnsafe(failureAt + Buffer.byteLength(failure));
   answer.writeUInt32LE(bytes);
   answer.writeBigUInt64LE(resumedTs, 4);
   answer.writeDoubleLE(size.memoryBytes, 12);
   answer.writeDoubleLE(size.diskBytes, 20);
-  answer.writeUInt32LE(indexes.length, 28);
-  return Buffer.concat([answer, Buffer.from(indexes + failure, 'utf8')]);
+  let at = answer.writeUInt32LE(failureAt, 28);
+  for (const { id, indexed, waiting, recent } of vectorIndexes)
+    for (const number of [id, indexed, waiting, recent]) at = answer.writeDoubleLE(number, at);
+  if (failure !== '') answer.write(failure, failureAt);
+  return answer;
 }
 
 export function decodeReplicaAck(body: Buffer): ReplicaAck {
   const ts = body.readBigUInt64LE(4) as Ts;
-  const failureAt = HEADER_BYTES + body.readUInt32LE(28);
+  const failureAt = body.readUInt32LE(28);
+  const vectorIndexes: VectorIndexRows[] = [];
+  for (let at = HEADER_BYTES; at < failureAt; at += INDEX_BYTES) {
+    vectorIndexes.push({
+      id: body.readDoubleLE(at),
+      indexed: body.readDoubleLE(at + 8),
+      waiting: body.readDoubleLE(at + 16),
+      recent: body.readDoubleLE(at + 24),
+    });
+  }
   return {
     bytes: body.readUInt32LE(0),
     resumedTs: ts === NO_TS ? undefined : ts,
     size: { memoryBytes: body.readDoubleLE(12), diskBytes: body.readDoubleLE(20) },
-    ...(failureAt > HEADER_BYTES && { vectorIndexes: JSON.parse(body.toString('utf8', HEADER_BYTES, failureAt)) }),
+    vectorIndexes: vectorIndexes.length === 0 ? undefined : vectorIndexes,
     failure: body.length === failureAt ? undefined : body.toString('utf8', failureAt),
   };
 }

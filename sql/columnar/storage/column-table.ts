@@ -381,11 +381,8 @@ export class ColumnTable {
   view(ts: Ts): ReplicaView | undefined {
     const time = this.#timeOf(ts);
     if (time < this.#oldest || ts > this.#resolvedTs) return undefined;
-    const states = this.#sealed.map(
-      (block): BlockState => ({
-        ...stateOf(block, block.segment, block.removals),
-        vectorIndexes: this.vectorIndexes.of(block.segment),
-      }),
+    const states = this.#sealed.map((block) =>
+      stateOf(block, block.segment, block.removals, this.vectorIndexes.of(block.segment)),
     );
     const open = this.#open;
     if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
@@ -443,8 +440,13 @@ export class ColumnTable {
   }
 }
 
-function stateOf({ id, visible }: Identity, contents: BlockContents, removals: Removals): BlockState {
-  return { id, contents, removed: removals.snapshot, visible };
+function stateOf(
+  { id, visible }: Identity,
+  contents: BlockContents,
+  removals: Removals,
+  vectorIndexes: BlockState['vectorIndexes'] = [],
+): BlockState {
+  return { id, contents, removed: removals.snapshot, visible, vectorIndexes };
 }
 
 /** Returns the greatest column id in the row. */

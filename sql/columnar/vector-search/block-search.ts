@@ -103,19 +103,20 @@ export class BlockSearch {
     const cluster = positionOfLeast(this.#distances);
     const distance = Math.sqrt(this.#distances[cluster]!);
     this.#distances[cluster] = Number.POSITIVE_INFINITY;
-    if (distance - directory.radii[cluster]! > this.#reach(distance)) return;
+    let reach = this.#reach(distance);
+    if (distance - directory.radii[cluster]! > reach) return;
 
     const signs = index.signs(directory, cluster);
     const centroid = directory.centroids.subarray(cluster * space.width, (cluster + 1) * space.width);
     const scan = new ClusterScan(point, centroid, distance, signs);
-    const near = scan.nearPositions(this.#reach(distance), deviations);
+    const near = scan.nearPositions(reach, deviations);
     if (near.length === 0) return;
     const passing = this.#filter?.(near.map((position) => scan.rowAt(position))).map((at) => near[at]!) ?? near;
     if (passing.length === 0) return;
     const codes = index.codes(directory, cluster);
-    // The radius shrinks as rows are added.
-    for (const position of passing)
-      if (scan.isNear(position, this.#reach(distance))) this.#refine(codes, position, scan);
+    for (const position of passing) {
+      if (scan.isNear(position, reach) && this.#refine(codes, position, scan)) reach = this.#reach(distance);
+    }
   }
 
   /** Returns the radius between points, with room for the error in distances of this magnitude. */
@@ -124,16 +125,20 @@ export class BlockSearch {
     return space.fromMetric(candidates.radius) + FLOAT_ERROR * (pointLength + distance);
   }
 
-  #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, scan: ClusterScan): void {
+  /** Returns whether the row is a candidate, which may have reduced the radius. */
+  #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, scan: ClusterScan): boolean {
     const { space, candidates, pointLength, deviations } = this.#search;
     const scale = scales[position]!;
-    const distance = scan.distanceToCode(codes.subarray(position * space.width, (position + 1) * space.width), scale);
+    const distance = scan.distanceToCode(codes, position, scale);
     // The rounding error has a part along the line to the query, and a part across it that only adds to the distance.
     const variance = ROUNDING_VARIANCE * scale * scale;
     const along = (deviations + EXTRA_CODE_DEVIATIONS) * Math.sqrt(variance) + FLOAT_ERROR * (pointLength + distance);
-    const least = space.toMetric(Math.sqrt(Math.max(0, Math.max(0, distance - along) ** 2 - variance * space.width)));
-    if (least > candidates.radius) return;
+    const nearest = distance > along ? distance - along : 0;
+    const squared = nearest * nearest - variance * space.width;
+    const least = squared > 0 ? space.toMetric(Math.sqrt(squared)) : 0;
+    if (least > candidates.radius) return false;
     const key = this.#keyPrefix + readBinary(keys, keyEnds[position]!, keyEnds[position + 1]!);
     candidates.add({ key, least, greatest: space.toMetric(distance + along) });
+    return true;
   }
 }

@@ -68,7 +68,8 @@ function compileProposal({ query, search, radiusSlot, bounds }: NearestSearch): 
 
 /** Merges the candidates of all shards. At least `count` of them are within the radius, unless there are fewer. */
 function nearestOf(batches: readonly Batch[], count: number): { keys: readonly Key[]; radius: number } {
-  const column = <T>(at: number): T[] => batches.flatMap(({ columns }) => columns[at]!.values as T[]);
+  const column = <T>(at: number): T[] =>
+    ([] as T[]).concat(...batches.map(({ columns }) => columns[at]!.values as T[]));
   const least = column<number>(1);
   const radius = new Float64Array(column<number>(2)).sort()[count - 1] ?? UNBOUNDED;
   return {

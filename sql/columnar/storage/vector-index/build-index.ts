@@ -182,7 +182,7 @@ class Residuals {
     }
     return writeArrays(writer, CODE_CHUNK, {
       scales: new Float32Array(rows.map((row) => this.#scales[row]!)),
-      codes,
+      codes: new Int32Array(codes.buffer),
       keyEnds: keys.ends.subarray(0, rows.length + 1),
       keys: keys.bytes.subarray(0, keys.ends[rows.length]),
     });

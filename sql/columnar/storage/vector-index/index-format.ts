@@ -56,7 +56,7 @@ export interface SignChunk {
 export interface CodeChunk {
   /** A row's code, read as signed bytes and multiplied by its scale, is its rounded residual. */
   readonly scales: Float32Array;
-  readonly codes: Uint8Array;
+  readonly codes: Int32Array;
   /** Entry i + 1 is where the key of row i ends. */
   readonly keyEnds: Int32Array;
   readonly keys: Uint8Array;
@@ -83,7 +83,7 @@ export const SIGN_CHUNK: Layout<SignChunk> = {
 };
 export const CODE_CHUNK: Layout<CodeChunk> = {
   scales: Float32Array,
-  codes: Uint8Array,
+  codes: Int32Array,
   keyEnds: Int32Array,
   keys: Uint8Array,
 };

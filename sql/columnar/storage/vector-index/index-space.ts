@@ -56,7 +56,9 @@ export class IndexSpace {
   }
 
   #transform(start: number, round: number): void {
-    const [point, signs, window] = [this.#point, this.#signs, this.#window];
+    const point = this.#point;
+    const signs = this.#signs;
+    const window = this.#window;
     for (let i = 0; i < window; i++) point[start + i]! *= signs[round * window + i]!;
     for (let half = 1; half < window; half *= 2) {
       for (let from = start; from < start + window; from += 2 * half) {

@@ -139,9 +139,17 @@ export class ClusterScan {
     return this.#workspace.words[(this.#rows >> 2) + position]!;
   }
 
-  distanceToCode(code: Uint8Array, scale: number): number {
-    const { kernels, bytes } = this.#workspace;
-    bytes.set(code, this.#size);
+  distanceToCode(codes: Int32Array, position: number, scale: number): number {
+    const { kernels, words } = this.#workspace;
+    const width = this.#size >> 2;
+    const codeWords = width >> 2;
+    // A view of the code would cost more than this loop. The width is a multiple of 16.
+    for (let from = position * codeWords, to = width; to < width + codeWords; from += 4, to += 4) {
+      words[to] = codes[from]!;
+      words[to + 1] = codes[from + 1]!;
+      words[to + 2] = codes[from + 2]!;
+      words[to + 3] = codes[from + 3]!;
+    }
     return Math.sqrt(kernels.distanceToCode(this.#size, this.#size, scale));
   }
 }
