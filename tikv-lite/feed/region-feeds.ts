@@ -158,7 +158,7 @@ export class RegionFeeds implements RegionObserver {
       deregister: (requestId) => stream.deregister(requestId),
       hurry: () => {
         this.#isUrgent = true;
-        this.#advance();
+        this.#advance(stream);
       },
       pushed: (transactions) => {
         for (const transaction of transactions) this.#options.host.concurrency.pushed.note(transaction);
@@ -256,7 +256,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   /** Admits pending registrations, advances the resolved ts, and flushes the queued changes. */
-  #advance(): void {
+  #advance(asking?: StoreStream): void {
     if (this.#isClosed) return;
     if (this.#isFetchingTs) {
       this.#needsAnotherTs = true;
@@ -266,7 +266,8 @@ export class RegionFeeds implements RegionObserver {
     this.#needsAnotherTs = false;
     this.#recent.asking();
     const fresh = this.#options.oracle.getTs();
-    if (!isPromise(fresh)) this.#advanceTo(fresh);
+    // A local timestamp costs nothing, so the other streams need not share it, and keep their schedule.
+    if (!isPromise(fresh)) this.#advanceTo(fresh, this.#pending.length === 0 ? asking : undefined);
     else
       fresh.then(
         (ts) => this.#advanceTo(ts),
@@ -274,7 +275,7 @@ export class RegionFeeds implements RegionObserver {
       );
   }
 
-  #advanceTo(freshTs: Ts): void {
+  #advanceTo(freshTs: Ts, only?: StoreStream): void {
     if (this.#isClosed) return;
     this.#recent.note(freshTs);
     const joining = this.#pending;
@@ -289,13 +290,14 @@ export class RegionFeeds implements RegionObserver {
       if (!states.has(regionId)) states.set(regionId, this.#resolvedState(regionId, freshTs));
       return states.get(regionId);
     };
-    for (const stream of this.#streams) {
+    for (const stream of only === undefined ? this.#streams : [only]) {
       stream.resolve(stateOf);
       stream.flush();
     }
     if (this.#isUrgent && this.#asleep.length > 0) this.#confirmLeaders();
     this.#isUrgent = false;
-    this.#scheduleAdvance(this.#options.timers.coalesce?.(IDLE_MS) ?? IDLE_MS);
+    if (only !== undefined && !this.#needsAnotherTs) this.#isFetchingTs = false;
+    else this.#scheduleAdvance(this.#options.timers.coalesce?.(IDLE_MS) ?? IDLE_MS);
   }
 
   #scheduleAdvance(delayMs: number): void {
