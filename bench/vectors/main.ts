@@ -2,7 +2,7 @@
  * `npm run bench -- vectors [--data wordnet|synthetic] [--only shoal|pgvector] [--data-dir PATH] [--seconds 3] [--json]`
  *
  * Compares the server CPU time of a vector index with that of pgvector's HNSW, for the build and for queries over the wire.
- * Each side starts at a low search setting, which is raised until recall@10 reaches 0.95. `--data-dir` keeps the
+ * Each side uses its lowest search setting at which recall@10 reaches 0.95. `--data-dir` keeps the
  * tables, their indexes and the costs of the builds for later runs.
  */
 
@@ -19,6 +19,8 @@ import type { Side } from './side.ts';
 const SIDES = { shoal: startShoal, pgvector: startPgvector };
 const KEPT_BUCKETS = [1000, 100, 5];
 const MIN_RECALL = 0.95;
+const FIRST_SETTING = 16;
+const MAX_SETTING = 1000;
 /** A server that has just started runs queries for this many times the measured period first. */
 const WARM_UP_FACTOR = 8;
 
@@ -46,6 +48,23 @@ async function recallOf(side: Side, queries: readonly Query[]): Promise<number> 
   for (const query of queries)
     found += (await side.run(side.searchText(query))).filter((id) => query.nearest.includes(Number(id))).length;
   return found / (queries.length * NEIGHBORS);
+}
+
+/** Doubles the setting until it reaches the recall, and then bisects. */
+async function applyLowestSetting(side: Side, queries: readonly Query[]): Promise<{ recall: number; setting: number }> {
+  const recallAt = async (setting: number): Promise<number> => {
+    await side.run(`SET ${side.settingName} = ${setting}`);
+    return recallOf(side, queries);
+  };
+  let [tooLow, setting] = [0, FIRST_SETTING];
+  while (setting < MAX_SETTING && (await recallAt(setting)) < MIN_RECALL)
+    [tooLow, setting] = [setting, Math.min(MAX_SETTING, 2 * setting)];
+  while (setting - tooLow > 1) {
+    const middle = (tooLow + setting) >> 1;
+    if ((await recallAt(middle)) < MIN_RECALL) tooLow = middle;
+    else setting = middle;
+  }
+  return { recall: await recallAt(setting), setting };
 }
 
 /** Repeats the queries until the server has worked for `seconds`, and returns its CPU time for one. */
@@ -79,12 +98,7 @@ async function* measure(
     yield { data: data.name, side: name, step: 'build', cpuMs: buildMs };
     for (const buckets of KEPT_BUCKETS) {
       const queries = await kept(join(root, `${data.name}-queries-${buckets}.json`), () => queriesOf(data, buckets));
-      let reached = { recall: 0, setting: 0 };
-      for (const setting of side.setting.values) {
-        await side.run(`SET ${side.setting.name} = ${setting}`);
-        reached = { recall: await recallOf(side, queries), setting };
-        if (reached.recall >= MIN_RECALL) break;
-      }
+      const reached = await applyLowestSetting(side, queries);
       // The first run warms up the caches and the JIT compiler.
       await cpuPerQuery(side, queries, buckets === BUCKETS ? WARM_UP_FACTOR * seconds : seconds);
       const cpuMs = await cpuPerQuery(side, queries, seconds);

@@ -67,10 +67,7 @@ export async function startPgvector(directory: string): Promise<Side> {
   };
   return {
     processId: Number.parseInt(readFileSync(join(data, 'postmaster.pid'), 'utf8'), 10),
-    setting: {
-      name: 'hnsw.ef_search',
-      values: [1, 5, 10, 15, 20, 25, 30, 35, 40, 50, 60, 70, 80, 100, 150, 200, 400, 1000],
-    },
+    settingName: 'hnsw.ef_search',
     run,
     load: async (set) => {
       const file = join(directory, 'rows');

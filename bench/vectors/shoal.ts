@@ -22,10 +22,7 @@ export async function startShoal(dataDirectory: string): Promise<Side> {
   await untilIndexed(run, POLL_MS, BUILD_LIMIT_MS);
   return {
     processId: server.child.pid,
-    setting: {
-      name: 'shoal_vector_search_effort',
-      values: [1, 5, 10, 15, 20, 25, 30, 35, 40, 50, 60, 70, 80, 100, 150, 200, 400, 1000],
-    },
+    settingName: 'shoal_vector_search_effort',
     run,
     load: async ({ rows, dimension, vectorAt }) => {
       await run(`CREATE TABLE item (id INT PRIMARY KEY, bucket INT, embedding VECTOR(${dimension}))`);

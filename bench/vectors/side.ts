@@ -4,8 +4,8 @@ import type { DataSet, Query } from './data.ts';
 
 export interface Side {
   readonly processId: number | undefined;
-  /** The variable that trades time for recall, and its values to try in ascending order. */
-  readonly setting: { readonly name: string; readonly values: readonly number[] };
+  /** The variable that trades time for recall. */
+  readonly settingName: string;
   /** Returns the first column of the result. */
   run(sql: string): Promise<readonly unknown[]>;
   /** Creates and fills the table `item`. */
