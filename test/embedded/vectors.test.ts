@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { createConnection } from 'mysql2/promise';
 import { Shoal, Snapshot } from '../../embedded/index.ts';
 
 test('the library takes typed arrays and text as vectors, and returns typed arrays', async () => {
@@ -43,4 +44,15 @@ test('after adding a NOT NULL vector column, existing rows still have a zero vec
   await db.run('CREATE TABLE t (id INT); INSERT INTO t VALUES (1); ALTER TABLE t ADD e VECTOR(2) NOT NULL');
   await using copy = await Shoal.create({ from: await db.snapshot() });
   assert.deepEqual((await copy.query('SELECT e FROM t')).rows, [{ e: Float32Array.of(0, 0) }]);
+});
+
+test('an empty VECTOR column of version 0.13.0 returns text over the wire, although it is given packed floats', async () => {
+  const file = join(import.meta.dirname, '..', '..', '..', 'test', 'embedded', 'vectors-0.13.0.snapshot');
+  await using db = await Shoal.create({ from: await Snapshot.load(file) });
+  await db.run('ALTER TABLE d.t MODIFY e VECTOR(1) NOT NULL, ADD f VECTOR(1)');
+  const packed = Buffer.from(Float32Array.of(1).buffer);
+  await db.query('INSERT INTO d.t VALUES (?, ?)', [packed, packed]);
+  const client = await createConnection({ host: '127.0.0.1', port: (await db.listen(0)).port, user: 'root' });
+  const [rows] = await client.query('SELECT e, f FROM d.t').finally(() => client.destroy());
+  assert.deepEqual(rows, [{ e: '[1]', f: packed }]);
 });

@@ -53,6 +53,13 @@ async function fill(connection: Connection): Promise<void> {
   }
 }
 
+/** Only Shoal has vectors. One column returns packed floats, and the other text. */
+async function fillWithVectors(connection: Connection): Promise<void> {
+  await connection.query(`DROP DATABASE IF EXISTS ${SOURCE}; CREATE DATABASE ${SOURCE}; USE ${SOURCE};
+    CREATE TABLE vectors (id INT PRIMARY KEY, packed VECTOR(2), written VECTOR, VECTOR INDEX (packed));
+    INSERT INTO vectors VALUES (1, NULL, NULL), (2, x'5c270a00ff0d223f', '[0.1,-0,3e38]'), (3, '[2,0]', '[]')`);
+}
+
 /** Names, rows and their order; equal databases have equal sums. */
 async function sumOf(connection: Connection, database: string): Promise<string> {
   const hash = createHash('sha256');
@@ -165,6 +172,9 @@ export async function runDumps(): Promise<number> {
       await report('a dump and the binary log up to a moment', from, to, () => recover(from.port, to.port));
     }
     await carrySakila(own, mySql, report);
+    await fillWithVectors(own.connection);
+    for (const way of WAYS)
+      await attempt(['vectors with', way.dump, ...way.options].join(' '), own, own, () => carry(own, own, way));
     for (const { connection } of servers) connection.destroy();
   } finally {
     await Promise.all([peer.stop(), replica.stop(), shoal.stop()]);

@@ -85,7 +85,7 @@ export async function startShoalCluster(environment: Environment = {}): Promise<
   };
 }
 
-async function untilAcceptsSource(port: number): Promise<void> {
+export async function untilAcceptsSource(port: number): Promise<void> {
   const connection = await connect(port);
   await eventually('the cluster accepts a source', async () => {
     await firstRow(connection, 'SHOW MASTER STATUS');

@@ -8,6 +8,9 @@ import { createConnection } from 'mysql2/promise';
 import { SeededRandom } from '../../../base/index.ts';
 import { Shoal } from '../../../embedded/index.ts';
 import { decodeManifest } from '../../../sql/columnar/worker/manifest.ts';
+import { withConnection } from '../../ecosystem/copies/round.ts';
+import { ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
+import { untilAcceptsSource } from '../../ecosystem/sources/servers.ts';
 import { startCluster, TIKV_ONLY } from '../../support/cluster-process.ts';
 import { startServer } from '../../support/server-process.ts';
 import { normalVector } from '../../support/vectors.ts';
@@ -47,6 +50,40 @@ for (const [name, options] of Object.entries({
 test('a vector index serves searches in an embedded database', async (t) => {
   await using db = await Shoal.create();
   await checkSearches(await connect(t, (await db.listen(0)).port));
+});
+
+test('the formats of columns reach other gateways, a replica and a restored backup, and survive kill -9', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-vectors-'));
+  const options = { dataDirectory: join(directory, 'data') };
+  const cluster = await startCluster({ stores: 1, gateways: 2, binlogs: 1 });
+  t.after(() => cluster.stop('SIGKILL'));
+  let server = await startServer(options);
+  t.after(() => server.stop().then(() => rm(directory, { recursive: true })));
+  const [first, second] = cluster.gateways.map(({ port }) => port) as [number, number];
+  await untilAcceptsSource(first);
+  const pair = await ReplicaPair.open(first, server.sqlPort);
+  await pair.follow();
+  const packed = Buffer.from(Float32Array.of(1).buffer);
+  const assertFormats = async (port: number, name: string): Promise<void> => {
+    const [rows] = await withConnection(port, (client) => client.query(`SELECT e, f FROM ${name}`));
+    assert.deepEqual(rows, [{ e: packed, f: '[1]' }], name);
+  };
+  const writer = await connect(t, first);
+  await writer.run('CREATE TABLE v (id INT PRIMARY KEY, e VECTOR(1), f VECTOR(1))');
+  await writer.client.query("INSERT INTO v VALUES (1, ?, '[1]')", [packed]);
+  await assertFormats(second, 'd.v');
+  const backup = `'local://${join(directory, 'backup')}'`;
+  await writer.run(
+    'CREATE TABLE selected SELECT * FROM v',
+    `BACKUP DATABASE d TO ${backup}`,
+    `RESTORE DATABASE d AS restored FROM ${backup}`,
+  );
+  await assertFormats(second, 'restored.v');
+  await pair.catchUp();
+  pair.close();
+  await server.kill();
+  server = await startServer(options);
+  for (const name of ['d.v', 'd.selected', 'restored.v']) await assertFormats(server.sqlPort, name);
 });
 
 /** Waits until a manifest lists index files, and returns their paths. */

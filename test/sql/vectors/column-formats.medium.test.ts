@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { rowsOf, startSqlServer } from '../session/sql-server.ts';
+import { SearchedTable } from './searched-table.ts';
+
+const TEXT = '[1,-0.1]';
+const PACKED = Buffer.from(Float32Array.of(1, -0.1).buffer);
+const HEX = `x'${PACKED.toString('hex')}'`;
+
+describe('the format of a VECTOR column', () => {
+  let server: Awaited<ReturnType<typeof startSqlServer>>;
+  let writer: SearchedTable;
+  let reader: SearchedTable;
+
+  before(async () => {
+    server = await startSqlServer();
+    writer = new SearchedTable(await server.connect());
+    await writer.run('CREATE DATABASE d', 'USE d');
+    reader = new SearchedTable(await server.connect({ database: 'd' }));
+  });
+  after(() => server.close());
+
+  const create = (): Promise<void> =>
+    writer.run('DROP TABLE IF EXISTS t', 'CREATE TABLE t (id INT, e VECTOR(2), f VECTOR)');
+
+  it('is that of its first value, also for statements that another session has prepared before', async () => {
+    await create();
+    await reader.client.execute('SELECT e, f FROM t');
+    await assert.rejects(writer.run(`INSERT INTO t (e) VALUES ('${TEXT}'), ('[1]')`), { errno: 1105 });
+    await writer.client.execute('INSERT INTO t (e, f) VALUES (?, ?), (?, ?)', [PACKED, TEXT, TEXT, TEXT]);
+    assert.deepEqual(await writer.values('SHOW WARNINGS'), []);
+    await writer.client.execute('INSERT INTO t (e, f) VALUES (?, ?)', [TEXT, PACKED]);
+    assert.deepEqual(await writer.values('SHOW WARNINGS'), ['Note']);
+    const rows = Array(3).fill({ e: PACKED, f: TEXT });
+    assert.deepEqual((await reader.client.execute('SELECT e, f FROM t'))[0], rows);
+    assert.deepEqual(await rowsOf(reader.client, 'SELECT e, f FROM t'), rows);
+  });
+
+  const insert = `INSERT INTO t (e) VALUES (${HEX})`;
+  for (const [name, statements] of Object.entries({
+    'an UPDATE': ['INSERT INTO t (e) VALUES (NULL)', `UPDATE t SET e = ${HEX}`],
+    'a transaction that has read the table': ['BEGIN', 'SELECT e FROM t', insert],
+    'a write under LOCK TABLES': ['LOCK TABLES t WRITE', insert],
+    'an XA transaction': ["XA START 'x'", insert, "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'"],
+    'a trigger': [
+      'CREATE TABLE u (id INT)',
+      `CREATE TRIGGER g AFTER INSERT ON u FOR EACH ROW ${insert}`,
+      'INSERT INTO u VALUES (1), (2)',
+    ],
+    'a stored function': [
+      `CREATE FUNCTION put() RETURNS INT DETERMINISTIC BEGIN ${insert}; RETURN (SELECT COUNT(*) FROM t); END`,
+      'SELECT put(), put()',
+    ],
+    'a write through a view': ['CREATE VIEW v AS SELECT e FROM t', `INSERT INTO v VALUES (${HEX})`],
+    'a write to a temporary table': [
+      'DROP TABLE t',
+      'CREATE TEMPORARY TABLE t (e VECTOR(2))',
+      'BEGIN',
+      'SELECT e FROM t',
+      insert,
+    ],
+  })) {
+    it(`is decided by ${name}`, async () => {
+      await create();
+      await writer.run(...statements);
+      assert.deepEqual(await writer.values('SELECT DISTINCT e FROM t'), [PACKED]);
+      await writer.run('COMMIT', 'UNLOCK TABLES');
+    });
+  }
+
+  it('is kept by an ALTER TABLE that waits for the first write', async () => {
+    await create();
+    await writer.run('BEGIN', 'INSERT INTO t (id) VALUES (1)');
+    const altered = reader.run('ALTER TABLE t MODIFY id CHAR(9)');
+    const waiting = "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'ALTER%'";
+    while ((await writer.values(waiting)).length === 0);
+    await Promise.all([writer.run(`UPDATE t SET e = ${HEX}`, 'COMMIT'), altered]);
+    assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED]);
+  });
+
+  it('stays undecided during an online ALTER TABLE, with a warning', async () => {
+    await create();
+    const rows = Array.from({ length: 1100 }, (_, id) => `(${id})`);
+    await writer.run(`INSERT INTO t (id) VALUES ${rows.join()}`, 'BEGIN', 'DELETE FROM t WHERE id = 0');
+    const altered = reader.run('ALTER TABLE t ADD INDEX (id)');
+    const observer = new SearchedTable(await server.connect());
+    while ((await observer.values("SELECT 1 FROM information_schema.ddl_jobs WHERE state = 'running'")).length === 0);
+    await writer.run(insert);
+    assert.deepEqual(await writer.values('SHOW WARNINGS'), ['Warning']);
+    await Promise.all([writer.run('COMMIT'), altered]);
+    await writer.run(insert);
+    assert.deepEqual(await reader.values('SELECT e FROM t WHERE id IS NULL'), [PACKED, PACKED]);
+  });
+
+  it('passes through schema changes, copies, views and unions', async () => {
+    await create();
+    await writer.run(
+      'CREATE VIEW w AS SELECT e FROM t',
+      insert,
+      'ALTER TABLE t MODIFY e VECTOR NOT NULL, MODIFY id CHAR(9)',
+      'TRUNCATE t',
+      `INSERT INTO t (e) VALUES ('${TEXT}')`,
+      'CREATE TABLE selected SELECT * FROM t',
+      'CREATE TABLE alike LIKE t',
+      `INSERT INTO alike (e) VALUES ('${TEXT}')`,
+      'CREATE TABLE filled (e VECTOR)',
+      'INSERT INTO filled SELECT e FROM t',
+    );
+    for (const source of ['t', 'w', 'selected', 'alike', 'filled', 't UNION SELECT e FROM t'])
+      assert.deepEqual(await reader.values(`SELECT e FROM ${source}`), [PACKED], source);
+  });
+
+  it('is set by ALTER COLUMN, before or after the first write', async () => {
+    await create();
+    await writer.run('ALTER TABLE t ALTER COLUMN e SET VECTOR FORMAT TEXT', insert);
+    assert.deepEqual(await reader.values('SELECT e FROM t'), [TEXT]);
+    await writer.run('ALTER TABLE t ALTER e SET VECTOR FORMAT BINARY');
+    assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED]);
+    await assert.rejects(writer.run('ALTER TABLE t ALTER id SET VECTOR FORMAT BINARY'), { errno: 1063 });
+  });
+});
